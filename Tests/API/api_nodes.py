@@ -27,11 +27,12 @@ NOTICE = (ROOT / "Samples/eng_notice.webp").read_bytes()
 NOTICE_WORD = "newspapers"
 # Only ends a test that would otherwise hang.
 LIMIT_SECONDS = 3_600 if os.environ.get("OCR_LONG") else 300
+# Plain is the fastest level. test_documents_auto.py has the product's own default.
 ENVIRONMENT = {
     name: value
     for name, value in os.environ.items()
     if not name.startswith(("NODE_", "AWS_")) and not name.lower().endswith("_proxy")
-} | {"NODE_CLOUD_PROVIDER": "none", "AWS_EC2_METADATA_DISABLED": "true"}
+} | {"NODE_CLOUD_PROVIDER": "none", "NODE_QUALITY": "plain", "AWS_EC2_METADATA_DISABLED": "true"}
 
 
 def until(what: str, condition: Callable[[], object]) -> None:
@@ -84,7 +85,9 @@ class Node:
         has_tokens: bool = False,
         program: str | Path = BINARY,
         workers: int = 1,
+        quality: str = "plain",
     ) -> None:
+        """`quality` is the default level; "" is the product's own."""
         self.folder, self.name = folder, folder.name
         self.data = folder / "data"
         self.data.mkdir(parents=True, exist_ok=True)
@@ -122,7 +125,7 @@ class Node:
                     str(self.port),
                 ],
                 cwd=folder,
-                env=ENVIRONMENT,
+                env=ENVIRONMENT | {"NODE_QUALITY": quality},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

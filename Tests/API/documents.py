@@ -123,10 +123,12 @@ class DocumentTest(unittest.TestCase):
 
     node: ClassVar[Node]
     configuration: ClassVar[str] = ""
+    quality: ClassVar[str] = "plain"
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.node = Node(scratch(cls.addClassCleanup) / "node", cls.addClassCleanup, cls.configuration)
+        folder = scratch(cls.addClassCleanup) / "node"
+        cls.node = Node(folder, cls.addClassCleanup, cls.configuration, quality=cls.quality)
 
     def setUp(self) -> None:
         self.folder = scratch(self.addCleanup)

@@ -1,44 +1,85 @@
-"""`--quality auto` reads each page with the stages that it needs, and with the models that its batch has recorded."""
+"""The default, `--quality auto`, reads each page with the stages that it needs, and with the models that its batch has
+recorded. Work that was begun under a default of plain continues as it was."""
 
 from __future__ import annotations
 
 import json
+import shutil
 import unittest
 from pathlib import Path
+from typing import Any
 
-from api_nodes import ROOT, Node, command, scratch
+from api_nodes import NOTICE, NOTICE_WORD, ROOT, SCAN, Node, command, scratch, until
 from documents import DocumentTest, pdf, png
 from test_documents_orientation import BODIES, page, prose
 from test_documents_review import unruled_register
 
-AUTO = ("--quality", "auto")
+FRENCH = ROOT / "Samples/fra_typescript.jpg"
 SWEDISH = "Det var en gang en man som inte hade sett havet och han skulle resa till staden efter att hon var hemma"
 
 
+def is_plain(row: Any) -> bool:
+    return "rules" not in row["engine"]
+
+
 class AutoTest(DocumentTest):
+    quality = ""
+
     def test_each_page_gets_its_rotation_language_and_table(self) -> None:
         for degrees, matrix in BODIES.items():
             self.write(f"pages/{degrees:03}.png", page(prose(), matrix))
-        self.write("pages/french.jpg", (ROOT / "Samples/fra_typescript.jpg").read_bytes())
+        self.write("pages/french.jpg", FRENCH.read_bytes())
         self.write("pages/register.png", unruled_register())
-        *turned, french, register = sorted(self.rows(self.folder / "pages", *AUTO), key=lambda row: row["source"])
+        *turned, french, register = sorted(self.rows(self.folder / "pages"), key=lambda row: row["source"])
         self.assertEqual([(row["rotation"], row["language"]) for row in turned], [(angle, "eng") for angle in BODIES])
         self.assertEqual(french["language"], "fra")
         self.assertRegex(register["text"], "Abbott.*\t.*1850")
 
-    def test_a_language_without_a_model_is_named(self) -> None:
+    def test_a_language_without_a_model_is_named_and_counted(self) -> None:
         lines = f"({SWEDISH}) ' " * 8
         scan = self.write("swedish.png", png(pdf(f"BT /F 10 Tf 14 TL 10 140 Td {lines} ET", size="520 160"), 250))
-        [row] = self.rows(scan, *AUTO)
+        note = "1 page seems to be in a language that is not installed"
+        [row] = self.rows(scan)
         self.assertIn("seems to be in the language swe, for which no model is installed", row["remark"])
+        self.assertIn(note, self.ocr("status", *self.batch).stdout)
+        self.assertEqual(json.loads(self.ocr("status", "--json").stdout)["work"]["other_language_pages"], 1)
+        self.assertRegex(self.ocr("run", scan).stderr, f"(?s)the language swe.*{note}")
+
+    def test_it_is_the_default_of_the_api_and_the_dashboard(self) -> None:
+        answer = self.node.json("POST", "/v1/ocr", params={"format": "json"}, data=FRENCH.read_bytes())
+        self.assertEqual(answer["pages"][0]["language"], "fra")
+        self.node.upload("uploads", "notice.webp", NOTICE)
+        self.node.final("/v1/batches/uploads")
+        self.assertFalse(is_plain(json.loads(self.ocr("export", "--batch", "uploads").stdout)))
+        form = self.node.json("GET", "/api/upload-options")
+        self.assertEqual((form["default_quality"], form["default_language"]), ("auto", "auto"))
+
+    def test_it_is_the_default_of_a_watch(self) -> None:
+        self.write("inbox/notice.webp", NOTICE)
+        self.ocr("submit", "--watch", "inbox", *self.batch)
+        self.ocr("wait", *self.batch)
+        self.assertFalse(is_plain(json.loads(self.ocr("export", *self.batch).stdout)))
+
+    def test_it_is_the_default_of_plan(self) -> None:
+        ran = command("plan", self.write("notice.webp", NOTICE), "-j", "1", "--json", cwd=self.folder, NODE_QUALITY="")
+        self.assertEqual(json.loads(ran.stdout)["quality"], "auto")
+
+    def test_plain_is_english_and_does_not_become_the_default_of_its_sources(self) -> None:
+        scan = self.write("french.jpg", FRENCH.read_bytes())
+        for options, language in (["--quality", "plain"], "eng"), ([], "fra"):
+            self.ocr("run", scan, "--to", language, "--format", "jsonl", *options)
+            row = json.loads((self.folder / language / "results.jsonl").read_text())
+            self.assertEqual((row["language"], is_plain(row)), (language, language == "eng"))
 
 
-class DefaultTest(unittest.TestCase):
+class RunTest(unittest.TestCase):
     """Runs with temporary nodes, whose models and defaults change in between."""
 
     def setUp(self) -> None:
         self.folder = scratch(self.addCleanup)
-        (self.folder / "models").mkdir()
+        for name in "models", "scans":
+            (self.folder / name).mkdir()
+        (self.folder / "scans/1.webp").write_bytes(NOTICE)
         self.install("eng", "osd")
 
     def install(self, *names: str) -> None:
@@ -46,28 +87,68 @@ class DefaultTest(unittest.TestCase):
             model = next(Path("/usr/share").glob(f"tesseract-ocr/*/tessdata/{name}.traineddata"))
             (self.folder / "models" / model.name).symlink_to(model)
 
-    def recognised(self, quality: str, *options: str) -> int:
-        (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{self.folder}/models"\nquality = "{quality}"\n')
+    def recognised(self, default: str, *arguments: str) -> int:
         ran = command(
-            *("run", str(ROOT / "Samples/eng_notice.webp"), "--to", "out", "--json", *options),
-            *("--config", "cluster.conf", "--data-dir", "data"),
+            *("run", *arguments, "--to", "out", "--json", "-j", "1", "--source-patience", "1s"),
             cwd=self.folder,
+            NODE_QUALITY=default,
+            TESSDATA_PREFIX=str(self.folder / "models"),
+            XDG_STATE_HOME=str(self.folder / "state"),
         )
         self.assertEqual(ran.returncode, 0, ran.stderr)
         return int(json.loads(ran.stdout)["recognised"])
 
-    def test_a_default_of_auto_continues_a_plain_run(self) -> None:
-        self.assertEqual([self.recognised("plain"), self.recognised("auto"), self.recognised("auto", *AUTO)], [1, 0, 1])
+    def test_a_plain_folder_continues_until_auto_is_asked_for(self) -> None:
+        self.assertEqual([self.recognised(default, "scans", "-l", "eng") for default in ("plain", "")], [1, 0])
+        self.assertEqual(self.recognised("", "scans"), 0)
+        self.assertEqual(self.recognised("", "scans", "--quality", "auto"), 1)
 
-    def test_a_default_of_auto_resumes_a_plain_sink(self) -> None:
-        (self.folder / "sink").mkdir()
-        for quality in "plain", "auto":
-            node = Node(self.folder / quality, self.addCleanup, f'[ocr]\nquality = "{quality}"\n')
-            node.run("submit", str(ROOT / "Samples/eng_notice.webp"), "--batch", "b", "--sink", f"{self.folder}/sink")
-            node.run("wait")
-            self.assertNotIn("rules", json.loads(node.run("export", "--batch", "b"))["engine"])
+    def test_a_plain_folder_continues_when_a_wildcard_names_more_files(self) -> None:
+        self.assertEqual(self.recognised("plain", "scans/1.webp"), 1)
+        (self.folder / "scans/2.gif").write_bytes(SCAN)
+        self.assertEqual(self.recognised("", "scans/1.webp", "scans/2.gif"), 1)
 
     def test_a_new_language_recognises_nothing_again(self) -> None:
-        self.assertEqual(self.recognised("auto"), 1)
+        self.assertEqual(self.recognised("", "scans"), 1)
         self.install("deu")
-        self.assertEqual(self.recognised("auto"), 0)
+        self.assertEqual(self.recognised("", "scans"), 0)
+
+    def test_pages_are_read_and_deduplicated_without_the_orientation_model(self) -> None:
+        (self.folder / "models/osd.traineddata").unlink()
+        (self.folder / "scans/2.webp").write_bytes(NOTICE)
+        for options in [], ["-l", "eng"]:
+            self.assertEqual(self.recognised("", "scans", *options), 1)
+            self.assertIn(NOTICE_WORD, (self.folder / "out/1.webp.txt").read_text())
+
+    def test_an_unknown_default_is_refused(self) -> None:
+        ran = command("run", "scans", cwd=self.folder, NODE_QUALITY="finest")
+        self.assertEqual((ran.returncode, "NODE_QUALITY" in ran.stderr), (78, True), ran.stderr)
+
+
+class ContinuationTest(unittest.TestCase):
+    def test_plain_batches_watches_and_sinks_continue(self) -> None:
+        folder = scratch(self.addCleanup)
+        for name in "inbox", "sink":
+            (folder / name).mkdir()
+        (folder / "inbox/1.webp").write_bytes(NOTICE)
+        submissions = {"kept": [], "watched": ["--watch"], "sunk": ["--sink", str(folder / "sink")]}
+
+        def submit(node: Node, batch: str, count: int) -> list[Any]:
+            node.run("submit", folder / "inbox", "--batch", batch, *submissions[batch])
+            until("all files are read", lambda: node.json("GET", f"/v1/batches/{batch}")["jobs"]["done"] == count)
+            node.run("wait", "--batch", batch)
+            return [json.loads(line) for line in node.run("export", "--batch", batch).splitlines()]
+
+        node = Node(folder / "node", self.addCleanup)
+        before = {batch: submit(node, batch, 1) for batch in submissions}
+        node.kill()
+        (folder / "inbox/2.gif").write_bytes(SCAN)
+        for batches in ["kept", "watched"], ["sunk"]:
+            node = Node(folder / "node", self.addCleanup, quality="")
+            for batch in batches:
+                old, new = submit(node, batch, 2)
+                self.assertEqual(old["milliseconds"], before[batch][0]["milliseconds"], batch)
+                self.assertEqual((is_plain(old), is_plain(new), new["language"]), (True, True, "eng"), batch)
+            node.kill()
+            # Only the sink knows the next batch.
+            shutil.rmtree(node.data)

@@ -30,9 +30,8 @@ WITHOUT_NUMBER = MARKDOWN.replace("27", "<!-- running head omitted: 27 -->")
 class Markdown(DocumentTest):
     def test_a_run_infers_the_format_for_a_pdf_and_a_scan(self) -> None:
         for name, content in ("a.pdf", PAGE), ("a.png", png(PAGE, 300)):
-            ran = self.ocr("run", self.write(name, content), "-o", "book.md")
+            self.ocr("run", self.write(name, content), "-o", "book.md")
             self.assertEqual((self.folder / "book.md").read_text(), MARKDOWN)
-            self.assertIn("--quality better", ran.stderr)
         self.assertEqual(self.ocr("run", "a.pdf", "--format", "md", "--omit-running-heads").stdout, WITHOUT_NUMBER)
         self.ocr("run", "a.pdf", "--omit-running-heads", status=64)
 
@@ -66,14 +65,9 @@ class Markdown(DocumentTest):
             archive.extractall(self.folder / "tar")
         self.assertEqual([file.read_text() for file in (self.folder / "tar").rglob("*.md")], [WITHOUT_NUMBER])
 
-    def test_a_plain_batch_of_text_has_headings_and_names_the_option_for_tables(self) -> None:
+    def test_a_plain_batch_of_text_has_headings(self) -> None:
         [row] = self.rows(self.write("a.pdf", PAGE))
         shown = self.ocr("show", row["job"], "--format", "markdown")
         self.assertEqual(shown.stdout, MARKDOWN)
-        said = [shown.stderr, self.ocr("export", *self.batch, "-o", "all.md.tar").stderr]
-        paths = f"/v1/jobs/{row['job']}/document", f"/v1/batches/{self.batch[1]}/export"
-        said += [str(self.node.call("GET", path, params={"format": "markdown"}).headers) for path in paths]
-        unused = self.node.call("GET", paths[0], params={"omit_running_heads": "true"})
+        unused = self.node.call("GET", f"/v1/jobs/{row['job']}/document", params={"omit_running_heads": "true"})
         self.assertIn("no effect", unused.headers["OCR-Warning"])
-        for text in said:
-            self.assertIn("--quality better", text)

@@ -32,4 +32,4 @@ class QualityTest(DocumentTest):
         self.write("pages/upright.png", page(prose(), BODIES[0]))
         self.rows(self.folder / "pages", "--psm", "6")
         [job] = map(json.loads, self.ocr("jobs", "--below", "60", "--json", *self.batch).stdout.splitlines())
-        self.assertEqual((Path(job["source"]).name, job["advice"]), ("sideways.png", "--quality better"))
+        self.assertEqual((Path(job["source"]).name, job["advice"]), ("sideways.png", "--quality auto"))

@@ -48,7 +48,7 @@ class ReviewTest(DocumentTest):
         review = self.folder / "out/pages-to-review.tsv"
         rows = list(csv.DictReader(review.read_text().splitlines(), delimiter="\t"))
         self.assertEqual({Path(row["source"]).name for row in rows}, {f"inverted{number}.png" for number in range(11)})
-        self.assertEqual({(row["reason"], row["try"]) for row in rows}, {("uncertain words", "--quality better")})
+        self.assertEqual({(row["reason"], row["try"]) for row in rows}, {("uncertain words", "--quality auto")})
         self.assertIn("<!-- page 1 unreliable: ", (self.folder / "out/inverted0.png.md").read_text())
         self.assertIn("<!-- page 1 -->", (self.folder / "out/good.png.md").read_text())
 

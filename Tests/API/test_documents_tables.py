@@ -138,14 +138,14 @@ class Tables(DocumentTest):
     def test_without_tables_the_option_is_named(self) -> None:
         scan = self.write("a.png", image("keel"))
         for arguments in ["export", "--batch", "prose", "--format", "tables", "-o", "o"], ["run", scan, "-o", "a.csv"]:
-            self.assertIn("--quality better", self.ocr(*arguments, status=3).stderr)
+            self.assertIn("--quality auto", self.ocr(*arguments, status=3).stderr)
         self.assertEqual(list(self.folder.iterdir()), [scan])
         for answer in (
             self.node.call("GET", "/v1/batches/prose/export", params={"format": "tables"}),
             self.node.call("POST", "/v1/ocr", params={"format": "tables", "name": "a.png"}, data=image("keel")),
         ):
             self.assertEqual((answer.status_code, answer.json()["code"]), (409, "no-tables"))
-            self.assertIn("--quality better", answer.json()["hint"])
+            self.assertIn("--quality auto", answer.json()["hint"])
 
     def test_a_search_hit_is_the_whole_row(self) -> None:
         def snippet(query: str) -> str:
@@ -166,11 +166,11 @@ class Tables(DocumentTest):
         self.assertEqual(page["tables"], [{"first_line": 2, "row_count": 3}, {"first_line": 6, "row_count": 2}])
 
     def test_a_page_with_unread_ink_is_listed_for_review_with_the_next_level(self) -> None:
-        for quality, advice in ("plain", "--quality better"), ("better", "--quality best"):
+        for quality, advice in ("plain", "--quality auto"), ("better", "--quality best"):
             batch = ["--batch", f"review-{quality}"]
             self.ocr("submit", self.scan, "--quality", quality, *batch)
             for said in self.ocr("wait", *batch).stderr, self.ocr("export", *batch).stderr:
-                self.assertIn(f"estimated word errors (try {advice}", said)
+                self.assertIn("1 page to review", said)
             listed = self.ocr("jobs", "--below", "60", *batch).stdout
             self.assertIn(f": large unrecognised areas; try {advice})", listed)
             [job] = self.node.json("GET", "/api/review", params={"batch": batch[1], "below": 60})["jobs"]

@@ -95,11 +95,11 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
 
     @Test func `derives the profile, the shard layout and the worker count`() throws {
         let configuration = try parsed("ocr = { psm = 4, dpi = 200 }\ncluster.shards = 65536\nwork.workers = 3")
-        #expect(configuration.profile == Profile(pageSegmentationMode: 4, dpi: 200))
+        #expect(configuration.profile == Profile(pageSegmentationMode: 4, dpi: 200, quality: .auto))
         #expect(configuration.shardLayout == ShardLayout(exponent: 16))
         #expect(configuration.workerCount(cores: 8) == 3)
         let standard = NodeConfiguration()
-        #expect(standard.profile == .standard)
+        #expect(standard.profile == Profile(quality: .auto))
         #expect(standard.shardLayout == .standard)
         #expect(standard.workerCount(cores: 8) == 8)
         #expect(standard.workerCount(cores: 0) == 1)

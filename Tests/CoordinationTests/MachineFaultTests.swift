@@ -17,6 +17,20 @@ import Testing
         #expect(Set(world.running.map(\.slot)).count == 2)
     }
 
+    @Test func `auto runs without the orientation model, but not with a broken one`() throws {
+        var world = try World {
+            $0.abilities.lacked = [.fast: ["osd"]]
+            $0.abilities.hasBrokenDetector = true
+        }
+        try world.open(profile: Profile(quality: .auto))
+        try world.step(.submit(world.request(), [World.submission(1, batch: world.opened)]))
+        #expect(world.running.isEmpty)
+        try world.change { $0.hasBrokenDetector = false }
+        try world.advance(.seconds(6))
+        try world.advance(.seconds(6))
+        #expect(world.running.count == 1)
+    }
+
     @Test func `jobs that need the orientation model wait while it is unusable`() throws {
         var world = try World { $0.abilities.lacked = [.fast: ["osd"]] }
         try world.open(profile: Profile(rotatesPages: true))

@@ -193,9 +193,10 @@ class TemplateTests(unittest.TestCase):
         for options in ("--reader qwen", "--deskew --reader=paddle2", "--reader paddle --reader qwen",
                         "--user-words words", "--user-patterns=patterns", "--manifest list.csv"):
             self.assertFalse(accepts("SubmitOptions", options), options)
-        for languages in "eng", "auto", "auto+deu+frk", "frak2021", "chi_sim+chi_sim_vert+srp_latn", "a@" + "f" * 16:
+        for languages in ("", "eng", "auto", "auto+deu+frk", "frak2021", "chi_sim+chi_sim_vert+srp_latn",
+                          "a@" + "f" * 16):
             self.assertTrue(accepts("Languages", languages), languages)
-        for languages in "", "ger", "german", "eng+fre", "eng+", "+eng", "engdeu", "all":
+        for languages in "ger", "german", "eng+fre", "eng+", "+eng", "engdeu", "all":
             self.assertFalse(accepts("Languages", languages), languages)
 
     def test_flex_instance_types_are_excluded(self) -> None:
@@ -387,6 +388,8 @@ class StackTests(unittest.TestCase):
         self.assertEqual(self.aws.status(), "CREATE_COMPLETE")
         rows = self.export(instance, succeeds=False)
         self.assertEqual([row["outcome"] for row in rows], ["done", "failed", "done"])
+        # Without options, the quality level is auto.
+        self.assertEqual(("rules" in rows[0]["engine"], rows[0]["language"]), (True, "eng"))
         self.aws.delete()
         self.s3.restore_object(**scan, RestoreRequest={"Days": 1})
         self.aws.deploy(**PARAMETERS, Size="1", RetryFailed="true")

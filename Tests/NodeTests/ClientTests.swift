@@ -32,6 +32,15 @@ extension OCRCluster {
         await #expect(throws: OperationError.self) { try await call() }?.kind
     }
 
+    @Test func `a submission without options is read at quality auto, in the language that is detected`() async throws {
+        let node = try RunningNode(environment: ["NODE_QUALITY": ""])
+        let cluster = OCRCluster(dataDirectory: node.dataDirectory)
+        _ = try await cluster.submit([TestPaths.repository + "/Samples/fra_typescript.jpg"], batch: "b")
+        #expect(try await cluster.wait(batch: "b").verdict == .whole)
+        let batch = try await cluster.withNode { try await $0.batches() }.batch(named: "b")
+        #expect(batch?.profile.quality == .auto && node.rows("b").first?["language"] as? String == "fra")
+    }
+
     @Test func `a split file is one result, and only its current version counts`() async throws {
         let node = try RunningNode()
         let cluster = OCRCluster(dataDirectory: node.dataDirectory)

@@ -15,9 +15,7 @@ struct LowConfidencePagesTests {
         #expect(node.command("submit", lowConfidence, "--batch", "two words", "--language", "heb").exitCode == 0)
         #expect(
             node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
-        let note =
-            "1 page to review for over 10% estimated word errors "
-            + "(try --quality better, --rotate-pages or another --language): node jobs"
+        let note = "1 page to review for over 10% estimated word errors: node jobs"
         let wait = node.command("wait")
         #expect(wait.exitCode == 0 && wait.errors.hasSuffix(note + " --below-accuracy 90\n"), "\(wait.errors)")
         #expect(!node.command("wait", "--batch", "good").errors.contains("review"))

@@ -56,7 +56,7 @@ struct RotatedPagesTests {
         try FileManager.default.copyItem(
             atPath: "/usr/share/tesseract-ocr/5/tessdata/eng.traineddata", toPath: models + "/eng.traineddata")
         let node = try RunningNode(configuration: "[ocr]\ntessdata = \"\(models)\"\n")
-        for options in [["--rotate-pages"], ["--language", "auto"], ["--language", "auto+eng"], ["--psm", "1"]] {
+        for options in [["--rotate-pages"], ["--quality", "better"], ["--psm", "1"]] {
             let refused = node.command(["submit", "--batch", "x", Self.onItsSide] + options)
             #expect(refused.exitCode == 3, "\(options): \(refused.errors)")
             #expect(refused.errors.contains("models install fast osd"), "\(refused.errors)")

@@ -7,6 +7,7 @@ import Testing
         let own = [
             "PATH": "/bin", "AWS_PROFILE": "production", "NODE_DATA_DIR": "/var/lib/ocr", "NODE_CLOUD_PROVIDER": "ec2",
         ]
-        #expect(TestEnvironment.isolated(own) == ["PATH": "/bin", "NODE_CLOUD_PROVIDER": "none"])
+        #expect(
+            TestEnvironment.isolated(own) == ["PATH": "/bin", "NODE_CLOUD_PROVIDER": "none", "NODE_QUALITY": "plain"])
     }
 }

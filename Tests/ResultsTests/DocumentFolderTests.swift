@@ -208,6 +208,6 @@ import Testing
         #expect(summary.notes.first == "5 empty-file → copy it again: the file is empty")
         #expect(
             summary.notes.contains("  … and 2 more")
-                && summary.notes.last == "  /scans/poor.png page 1: accuracy 0%, uncertain words; try --quality better")
+                && summary.notes.last == "  /scans/poor.png page 1: accuracy 0%, uncertain words; try --quality auto")
     }
 }

@@ -54,7 +54,7 @@ import Testing
         return record
     }
 
-    @Test(arguments: [("plain", "--quality better"), ("better", "--quality best"), ("best", "--reader NAME")])
+    @Test(arguments: [("plain", "--quality auto"), ("better", "--quality best"), ("best", "--reader NAME")])
     func `pages to review come with the next option, however confident their few words are`(
         level: String, option: String
     )

@@ -18,8 +18,10 @@ Parameters:
     ConstraintDescription: must look like s3://bucket/prefix, with no slash at the end, in letters, digits and . _ = -
   Languages:
     Type: String
-    Description: Tesseract language codes, such as eng, deu+fra or frak2021. Instances install their models.
-    Default: eng
+    Description: >-
+      Tesseract language codes, whose models the instances install: auto+deu+fra to detect one of them on each page, or
+      deu+fra for pages in both. Empty detects the language among those of the package.
+    Default: ""
     # The languages that Debian packages, frak2021 and adapted models. Any other would fail only after the fleet has booted.
     AllowedPattern: "^((\
       auto|afr|amh|ara|asm|aze|aze_cyrl|bel|ben|bod|bos|bre|bul|cat|ceb|ces|chi_sim|chi_sim_vert|chi_tra|\
@@ -28,7 +30,7 @@ Parameters:
       kmr|kor|kor_vert|lao|lat|lav|lit|ltz|mal|mar|mkd|mlt|mon|mri|msa|mya|nep|nld|nor|oci|ori|osd|pan|pol|por|\
       pus|que|ron|rus|san|sin|slk|slv|snd|spa|spa_old|sqi|srp|srp_latn|sun|swa|swe|syr|tam|tat|tel|tgk|tha|tir|\
       ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor|frak2021|[A-Za-z0-9_][A-Za-z0-9_.-]*@[0-9a-f]{16}\
-      )([+](?!$)|$))+$"
+      )([+](?!$)|$))*$"
     ConstraintDescription: must be Tesseract codes joined by +, such as deu+fra; `apt-cache search tesseract-ocr-` lists them
   Size:
     Type: Number
@@ -88,7 +90,7 @@ Parameters:
   SubmitOptions:
     Type: String
     Description: >-
-      More flags for `ocr-node submit`, such as --outputs pdf-layer --rotate-pages. Instances download the models for
+      More flags for `ocr-node submit`, such as --outputs pdf-layer. Instances download the models for
       --quality best, --model best and --reader paddle.
     Default: ""
     AllowedPattern: ^(?!.*--(reader(=| +)(?!paddle( |$))[^ ]|user-words|user-patterns|manifest))[A-Za-z0-9 ,.=_-]*$
@@ -461,8 +463,10 @@ Resources:
                       # A submission that has jobs and is still running after ten minutes has a large prefix to list.
                       { sleep 600 && until has_jobs; do sleep 60; done && signal SUCCESS "the prefix is being listed"; } &
                       timer=$!
+                      language='${Languages}'
+                      [ -z "$language" ] || language="--language $language"
                       # shellcheck disable=SC2086 # One word per option.
-                      must "submit the batch" ocr-node submit '${Source}' --language '${Languages}' --batch '${Batch}' \
+                      must "submit the batch" ocr-node submit '${Source}' $language --batch '${Batch}' \
                           --sink '${Sink}' $options
                       kill "$timer" 2>/dev/null
                       if $is_first; then

@@ -44,6 +44,7 @@ class Fleet:
         self.environment |= {
             "NODE_CONFIG": str(folder / "cluster.conf"),
             "NODE_CLOUD_PROVIDER": "none",
+            "NODE_QUALITY": "plain",
             "AWS_EC2_METADATA_DISABLED": "true",
         }
         (folder / "seeds").mkdir()

@@ -7,6 +7,8 @@ package struct OptionPair: Hashable, Sendable {
 
     /// The option that needs the line model.
     package static let bestQuality = OptionPair("quality", Profile.Quality.best.rawValue)
+    /// The option that uses the detector of orientation if that is installed.
+    package static let autoQuality: OptionPair = OptionPair("quality", Profile.Quality.auto.rawValue)
 
     /// Most pairs of a profile, and most bytes of a name and of a value.
     package static let countLimit: Int = 64

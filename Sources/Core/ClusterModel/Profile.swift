@@ -137,6 +137,9 @@ package struct Profile: Hashable, Sendable {
     /// Whether Tesseract's detector of orientation may be needed for a page.
     package var needsDetector: Bool { rotatesPages || quality != .plain }
 
+    /// Whether the detector must be installed. `Quality.auto` does without it.
+    package var requiresDetector: Bool { rotatesPages || quality == .better || quality == .best }
+
     /// Whether the line model must be installed.
     package var needsLineModel: Bool { quality == .best || quality == .auto && autoModels.contains(Self.lineModel) }
 
@@ -180,12 +183,12 @@ extension Profile {
         Option(
             "models", flag: "model", \.models, noun: "set of models",
             help: "Model set: fast, or best (slower and more accurate)."),
-        Option("rotate_pages", \.rotatesPages, help: "Automatically rotate pages that are sideways or upside down."),
-        Option("deskew", \.deskews, help: "Straighten skewed pages."),
+        Option("rotate_pages", \.rotatesPages, help: "Rotate sideways and upside-down pages at --quality plain too."),
+        Option("deskew", \.deskews, help: "Straighten every skewed page, however slightly it is skewed."),
         Option(
             "quality", \.quality, noun: "quality",
             help:
-                "auto: choose for each page; plain: unmodified Tesseract output; better: enhance pages, read tables by rows and retry low-confidence pages; "
+                "auto (the default): choose the steps for each page; plain: unmodified Tesseract output; better: enhance pages, read tables by rows and retry low-confidence pages; "
                 + "best: also reread low-confidence words with the line model (node models install lines)."),
         Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
         Option(

@@ -23,7 +23,7 @@ package enum JobRequirement: Hashable, Comparable, Sendable {
         }
         if profile.quality == .auto, profile.needsLineModel { needs.append(.option(.bestQuality)) }
         needs += profile.autoLanguages.map { .language($0, profile.models) }
-        if profile.needsDetector { needs.append(.language(orientationModel, .fast)) }
+        if profile.requiresDetector { needs.append(.language(orientationModel, .fast)) }
         if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
             needs.append(.language(orientationModel, profile.models))
         }

@@ -5,12 +5,14 @@ import ClusterModel
 
 /// The models, slots and fallback engines that work on a node.
 package struct NodeAbilities: Hashable, Sendable {
-    /// Names of the usable files of each set, with "auto" where languages can be detected; nil: all are usable.
+    /// Names of the usable files of each set, with "auto" unless detection fails; nil: all are usable.
     package var models: [Profile.ModelSet: Set<String>]?
     /// Specifications that cannot be run, whatever `models` has.
     package var lacked: [Profile.ModelSet: Set<String>] = [:]
     /// Whether jobs of `Profile.Quality.best` can run.
     package var hasLineModel: Bool = true
+    /// Whether the detector of orientation is installed and fails, as jobs of `Profile.Quality.auto` then would.
+    package var hasBrokenDetector: Bool = false
     /// Slots whose workers cannot start: they get no jobs.
     package var closedSlots: Set<SlotIndex> = []
     /// How many pages each working fallback engine takes at once; nil if every engine takes any number.
@@ -30,6 +32,7 @@ package struct NodeAbilities: Hashable, Sendable {
     /// Whether jobs with an option can run: this release knows it, and what it needs is installed.
     package func supports(_ pair: OptionPair) -> Bool {
         Profile.option(pair.name)?.accepts(pair.value) == true && (hasLineModel || pair != .bestQuality)
+            && !(hasBrokenDetector && pair == .autoQuality)
     }
 
     /// 0 while no page can be given to the reader.

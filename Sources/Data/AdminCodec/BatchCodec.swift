@@ -41,6 +41,7 @@ extension BatchStatus {
         lowConfidencePages = message.hasPoorPages ? message.poorPages : nil
         completeness = CompletenessReport(message.completeness)
         accuracy = message.hasAccuracy ? message.accuracy : nil
+        otherLanguagePages = message.otherLanguagePages
         selector = message.selector.isEmpty ? nil : message.selector
         files = message.hasFiles ? message.files : nil
         pages = message.hasPages ? message.pages : nil

@@ -178,6 +178,7 @@ extension WorkStatus {
         damaged = message.hasDamaged ? message.damaged : nil
         lowConfidencePages = message.hasPoorPages ? message.poorPages : nil
         accuracy = message.hasAccuracy ? message.accuracy : nil
+        otherLanguagePages = message.otherLanguagePages
         hasAllConfidences = message.poorPagesComplete
         completeness = CompletenessReport(message.completeness)
         files = message.hasFiles ? message.files : nil

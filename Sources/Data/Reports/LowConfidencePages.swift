@@ -3,26 +3,23 @@
 import ClusterModel
 import Results
 
-/// Builds the note about low-confidence pages, and chooses the option that is most likely to improve them.
+/// Builds the notes about pages to review.
 package enum LowConfidencePages {
-    /// Returns a note such as "12 pages to review for … (try --quality better, …): node jobs --below-accuracy 90", or nil if
-    /// `count` is 0.
+    /// Returns a note such as "12 pages to review for …: node jobs --below-accuracy 90", or nil if `count` is 0.
     ///
     /// - Parameters:
     ///   - count: of the pages to review, for whichever reason.
-    ///   - quality: the quality level at which the pages were recognised; nil if it is not known.
     ///   - isComplete: false if some results were not counted, so that there may be more pages.
     ///   - batch: the batch that was asked for; nil for all.
     ///   - isListed: whether a running cluster can list the pages.
-    package static func note(
-        _ count: UInt64, quality: String?, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
-    ) -> String? {
+    package static func note(_ count: UInt64, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true)
+        -> String?
+    {
         guard count > 0 else { return nil }
         let limit = Int(PageThreshold.review.limit)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
         let note: String =
-            "\(isComplete ? "" : "at least ")\(pages) to review for over \(100 - limit)% estimated word errors "
-            + "(\(advice(after: quality)))"
+            "\(isComplete ? "" : "at least ")\(pages) to review for over \(100 - limit)% estimated word errors"
         guard isListed else { return note }
         return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "")
             + " --below-accuracy \(limit)"
@@ -33,25 +30,11 @@ package enum LowConfidencePages {
         "estimated accuracy: \((accuracy * 10).rounded() / 10)% of words"
     }
 
-    /// What to try for pages that had low confidence at a quality level. The higher levels rotate pages themselves.
-    private static func advice(after quality: String?) -> String {
-        "try \(nextOption(after: quality))\(rank(quality) == 0 ? ", --rotate-pages" : "") or another --language"
-    }
-
-    /// What to try after each quality level.
-    private static let steps: [(quality: String, option: String)] = [
-        ("plain", "--quality better"), ("better", "--quality best"), ("best", "--reader NAME"),
-        ("auto", "--reader NAME"),
-    ]
-
-    private static func rank(_ quality: String?) -> Int { steps.firstIndex { $0.quality == quality } ?? 0 }
-
-    /// The option to try for a page that had low confidence at a quality level. A nil level stands for the default.
-    package static func nextOption(after quality: String?) -> String { steps[rank(quality)].option }
-
-    /// The lowest quality level among the batches that have pages to review.
-    package static func quality(of batches: [BatchStatus]) -> String? {
-        batches.filter { $0.lowConfidencePages ?? 0 > 0 }.compactMap(\.quality).min { rank($0) < rank($1) }
+    /// Says how many pages seem to be in a language whose model has not read them; nil for none.
+    package static func note(otherLanguage count: UInt64) -> String? {
+        guard count > 0 else { return nil }
+        return "\(HumanText.count(count)) \(count == 1 ? "page seems" : "pages seem") to be in a language that is not "
+            + "installed or was not selected: run `node models install fast NAME`, and use --language NAME"
     }
 }
 
@@ -75,14 +58,15 @@ extension ReviewedPage {
     package func advice(after quality: String?) -> String? {
         switch estimate.cause {
         case .order where quality ?? "plain" != "plain": "--psm 6"
-        case .words, .ink, .order: LowConfidencePages.nextOption(after: quality)
+        case .words, .ink, .order:
+            ["plain": "--quality auto", "better": "--quality best"][quality ?? "plain"] ?? "--reader NAME"
         case .language: "--language NAME"
         case .existingText: "--existing-text ignore"
         case .unchecked: nil
         }
     }
 
-    /// "uncertain words; try --quality better".
+    /// "uncertain words; try --quality auto".
     func text(after quality: String?) -> String {
         "\(reason); " + (advice(after: quality).map { "try \($0)" } ?? "compare it with the scan")
     }
@@ -95,7 +79,7 @@ extension PageReview {
     /// The option to try for it. Nil from a node that does not tell the quality level.
     package var advice: String? { quality == nil ? nil : worst?.advice(after: quality) }
 
-    /// "confidence 41, accuracy 30%, pages 2, 3: uncertain words; try --quality better".
+    /// "confidence 41, accuracy 30%, pages 2, 3: uncertain words; try --quality auto".
     var text: String {
         let numbers: String =
             lowConfidencePages.isEmpty

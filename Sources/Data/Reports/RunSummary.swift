@@ -34,6 +34,7 @@ package struct RunSummary: Sendable {
     private var reviewed: [(source: SourceReference, page: ReviewedPage)] = []
     /// Of the pages that have an estimate.
     private var accuracies: (count: Double, sum: Double) = (0, 0)
+    private var otherLanguagePages: UInt64 = 0
     private static let nodeLimit = 10_000
     private static let namedSourceCount = 3
     private static let namedPageCount = 10
@@ -80,6 +81,7 @@ package struct RunSummary: Sendable {
         for (index, page) in (record.result?.pages ?? []).enumerated() {
             guard let estimate = page.estimate else { continue }
             accuracies = (accuracies.count + 1, accuracies.sum + Double(1 - estimate.rate))
+            if estimate.cause == .language { otherLanguagePages += 1 }
             guard PageThreshold.review.selects(page) else { continue }
             let brief = ErrorEstimate(rate: estimate.rate, cause: estimate.cause)
             reviewed.append((record.source, ReviewedPage(number: (record.page ?? 1) + index, estimate: brief)))
@@ -145,7 +147,9 @@ package struct RunSummary: Sendable {
 
     /// `problems`, then the worst pages to review.
     package var notes: [String] {
-        let lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
+        let lines: [String] =
+            problems
+            + [damage.existingTextNote, LowConfidencePages.note(otherLanguage: otherLanguagePages)].compactMap(\.self)
         let count: Int = reviewed.count
         guard count > 0 else { return lines }
         let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page in
@@ -171,6 +175,7 @@ package struct RunSummary: Sendable {
                     })
             ),
             ("poor_pages", JSONValue(lowConfidencePages)), ("accuracy", JSONValue(accuracy)),
+            ("other_language_pages", .unsigned(otherLanguagePages)),
         ] + damage.members
     }
 }

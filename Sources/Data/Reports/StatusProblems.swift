@@ -54,18 +54,20 @@ extension StatusReport {
     ///
     /// - Returns: `isFault` is true for a broken model or worker, and false for something that is not installed.
     package func obstacle(to language: String, _ profile: Profile) -> (problem: StatusProblem, isFault: Bool)? {
-        let options: [String] = profile.laterPairs.map { "\($0.name)=\($0.value)" }.filter { option in
+        let pairs: [OptionPair] = profile.laterPairs + (profile.needsLineModel ? [.bestQuality] : [])
+        let options: [String] = pairs.map { "\($0.name)=\($0.value)" }.filter { option in
             // Until every node has said that it lacks an option, a busy one may have it.
             option == WaitingStatus.bestQuality || work.running == 0
                 || present.allSatisfy { $0.waits.contains { $0.what == option } }
         }
-        let detectsOrientation: Bool = profile.needsDetector || [1, 12].contains(profile.pageSegmentationMode)
+        let detectsOrientation: Bool = profile.requiresDetector || [1, 12].contains(profile.pageSegmentationMode)
         var own: StatusReport = self
         for index in own.nodes.indices {
             own.nodes[index].waits.removeAll { wait in
                 if wait.kind == .option { return !options.contains(wait.what) }
                 guard wait.kind == .language, wait.what != "osd" || !detectsOrientation else { return false }
-                return wait.what != language || wait.best != (profile.models == .best)
+                return !([language] + profile.autoLanguages).contains(wait.what)
+                    || wait.best != (profile.models == .best)
             }
         }
         if let fault = Self.machineObstacle(on: own.nodes) { return (fault, true) }

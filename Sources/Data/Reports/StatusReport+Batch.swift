@@ -30,7 +30,7 @@ extension StatusReport {
         (work.jobs, work.total) = (batch.jobs, batch.total)
         (work.damaged, work.files, work.pages) = (batch.damaged, batch.files, batch.pages)
         (work.lowConfidencePages, work.accuracy) = (batch.lowConfidencePages, batch.accuracy)
-        work.hasAllConfidences = all.hasAllConfidences
+        (work.otherLanguagePages, work.hasAllConfidences) = (batch.otherLanguagePages, all.hasAllConfidences)
         work.unknownShards = all.unknownShards
         work.clusterPaused = all.clusterPaused
         work.completeness = batch.completeness

@@ -52,6 +52,7 @@ extension StatusReport {
                 ("poor_pages_complete", .bool(work.hasAllConfidences)), ("completeness", work.completeness.json),
                 ("files", JSONValue(work.files)), ("pages", JSONValue(work.pages)),
                 ("pages_per_second", JSONValue(work.pagesPerSecond)), ("accuracy", JSONValue(work.accuracy)),
+                ("other_language_pages", .unsigned(work.otherLanguagePages)),
             ])
     }
 
@@ -68,7 +69,7 @@ extension StatusReport {
             ("poor_pages", JSONValue(batch.lowConfidencePages)),
             ("completeness", batch.completeness.json), ("selector", .text(batch.label)),
             ("files", JSONValue(batch.files)), ("pages", JSONValue(batch.pages)),
-            ("accuracy", JSONValue(batch.accuracy)),
+            ("accuracy", JSONValue(batch.accuracy)), ("other_language_pages", .unsigned(batch.otherLanguagePages)),
         ]
     }
 

@@ -43,9 +43,9 @@ struct TableFile: Sendable {
 
 /// What is said when the format `tables` has nothing to write.
 package enum NoTables {
-    package static let text: String = "no tables were found; tables are recognised only with --quality better or best"
+    package static let text: String = "no tables were found; --quality plain does not look for them"
 
-    /// Whether Tesseract searches for no tables at a batch's quality level; nil is the default.
+    /// Whether Tesseract searches for no tables at a batch's quality level; nil stands for plain.
     package static func isExpected(at quality: String?) -> Bool {
         quality.flatMap(Profile.Quality.init) ?? .plain == .plain
     }
@@ -54,7 +54,7 @@ package enum NoTables {
     package static var error: OperationError {
         .refused(
             "no-tables", "no tables were found",
-            hint: "tables are recognised only with --quality better or best (in a request: quality=better)")
+            hint: "--quality plain does not look for them; use --quality auto (in a request: quality=auto)")
     }
 }
 

@@ -39,15 +39,6 @@ package struct AdminClient: Sendable {
     /// All batches.
     package func batches() async throws -> BatchList { BatchList(try await stub.batches(.init(), options: options)) }
 
-    /// Returns the quality level of a batch or, without a name, the lowest level among the batches that have
-    /// low-confidence pages. Returns nil if the node does not say: the level is only used for advice, which is no
-    /// reason to fail a command whose work is done.
-    package func qualityOfLowConfidencePages(in batch: String?) async -> String? {
-        guard let all = try? await batches() else { return nil }
-        guard let batch else { return LowConfidencePages.quality(of: all.batches.map(\.counts)) }
-        return all.batch(named: batch)?.profile.quality.rawValue
-    }
-
     /// Passes the progress of a batch to `body`, until it has finished or stalled.
     package func progress<Value: Sendable>(
         of batch: String, _ body: @escaping @Sendable (any AsyncSequence<WaitProgress, any Error>) async throws -> Value

@@ -207,10 +207,11 @@ extension StatusReport {
 
     /// An empty line, the estimated accuracy and the note about pages to review; no lines without results.
     private var lowConfidenceLines: [String] {
-        let review: String? = LowConfidencePages.note(
-            work.lowConfidencePages ?? 0, quality: LowConfidencePages.quality(of: batches),
-            isComplete: work.hasAllConfidences)
-        let lines: [String] = [work.accuracy.map(LowConfidencePages.note(accuracy:)), review].compactMap(\.self)
+        let lines: [String] = [
+            work.accuracy.map(LowConfidencePages.note(accuracy:)),
+            LowConfidencePages.note(work.lowConfidencePages ?? 0, isComplete: work.hasAllConfidences),
+            LowConfidencePages.note(otherLanguage: work.otherLanguagePages),
+        ].compactMap(\.self)
         return lines.isEmpty ? [] : [""] + lines
     }
 

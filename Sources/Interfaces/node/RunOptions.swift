@@ -110,8 +110,7 @@ package struct RunOptions: ParsableArguments {
         options.exitWhenIdle = configuration.work.exitWhenIdle > .zero ? configuration.work.exitWhenIdle : nil
         options.waitForWork = configuration.work.waitForWork > .zero ? configuration.work.waitForWork : nil
         options.exitWhenStalled = configuration.work.exitWhenStalled > .zero ? configuration.work.exitWhenStalled : nil
-        options.defaultLanguage = configuration.ocr.language
-        options.detectsLanguage = configuration.ocr.namedLanguage.isEmpty
+        options.defaultLanguage = configuration.ocr.namedLanguage
         options.defaultProfile = configuration.profile
         options.replicas = configuration.cluster.replicaCount
         options.prefetchBytes = configuration.worker.prefetchByteCount

@@ -38,6 +38,10 @@ package struct StartCommand: AsyncParsableCommand {
     @Flag(help: .hidden)
     package var scratch = false
 
+    /// Whether such a node gets a single file, which no other can equal.
+    @Flag(help: .hidden)
+    package var noReuse: Bool = false
+
     package init() {}
 
     package func run() async throws {
@@ -53,6 +57,7 @@ package struct StartCommand: AsyncParsableCommand {
             if let serves {
                 node.cloud = nil
                 node.workers.startsOnDemand = true
+                if noReuse { node.reusesResults = false }
                 Self.endWhenReleased(serves)
             }
             return try await Self.leavingNothingOnFailure(node) {

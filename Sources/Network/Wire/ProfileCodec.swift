@@ -31,6 +31,9 @@ extension [Ocr_V1_OptionMessage] {
 }
 
 extension Ocr_V1_ProfileMessage {
+    /// Whether a quality level is asked for.
+    package var namesQuality: Bool { options.contains { $0.name == OptionPair.autoQuality.name } }
+
     /// What is asked for here, over `defaults` for what is left out. Throws a refusal for a value that does not exist.
     package func applied(to defaults: Profile) throws(OperationError) -> Profile {
         try defaults.applying(options.asked(beside: unknownFields))

@@ -5,12 +5,7 @@ import ClusterModel
 struct ConfigurationReader {
     let path: String
     let lines: LineIndex
-    var configuration = NodeConfiguration()
-
-    init(path: String, lines: LineIndex) {
-        self.path = path
-        self.lines = lines
-    }
+    var configuration: NodeConfiguration
 
     mutating func apply(_ document: TOMLValue) throws(ConfigurationError) {
         let tables = Set(ConfigurationKey.all.compactMap(\.table))

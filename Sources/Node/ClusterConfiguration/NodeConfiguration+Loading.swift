@@ -27,15 +27,28 @@ extension NodeConfiguration {
     }
 
     /// Reads and checks a file; nil gives the defaults.
-    package static func load(path: String?) throws(ConfigurationError) -> NodeConfiguration {
-        guard let path else { return NodeConfiguration() }
-        return try parse(bytes: read(path), path: path)
+    ///
+    /// - Parameter environment: its `NODE_QUALITY` is the default of `[ocr] quality`.
+    package static func load(path: String?, environment: [String: String] = [:]) throws(ConfigurationError)
+        -> NodeConfiguration
+    {
+        var defaults = NodeConfiguration()
+        if let name = environment["NODE_QUALITY"], !name.isEmpty {
+            guard let quality = Profile.Quality(rawValue: name) else {
+                throw ConfigurationError(path: "NODE_QUALITY", problem: "is not a value of [ocr] quality")
+            }
+            defaults.ocr.profile.quality = quality
+        }
+        guard let path else { return defaults }
+        return try parse(bytes: read(path), path: path, over: defaults)
     }
 
     /// Checks the bytes of a file; `path` is for messages.
-    package static func parse(bytes: [UInt8], path: String) throws(ConfigurationError) -> NodeConfiguration {
+    package static func parse(bytes: [UInt8], path: String, over defaults: NodeConfiguration = NodeConfiguration())
+        throws(ConfigurationError) -> NodeConfiguration
+    {
         let (document, lines) = try document(bytes, path: path)
-        var reader = ConfigurationReader(path: path, lines: lines)
+        var reader = ConfigurationReader(path: path, lines: lines, configuration: defaults)
         try reader.apply(document)
         try reader.checkRelations()
         return reader.configuration

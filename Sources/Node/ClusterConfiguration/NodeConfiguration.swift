@@ -143,7 +143,7 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var namedLanguage: String = ""
         /// The default language at the other levels.
         package var language: String { namedLanguage.isEmpty ? "eng" : namedLanguage }
-        package var profile = Profile.standard
+        package var profile: Profile = Profile(quality: .auto)
     }
 
     package struct Log: Hashable, Sendable {

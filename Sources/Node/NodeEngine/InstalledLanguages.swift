@@ -38,9 +38,6 @@ package struct InstalledLanguages: LanguageCatalogue {
             if store?.held.contains(model) != true { return Self.complaint(aboutMissing: model) }
         }
         let isAutomatic = LanguageSpecification.isAutomatic(specification)
-        if isAutomatic, !ModelDirectory.hasOrientationModel(in: directory) {
-            return missingDetector("--language auto", in: directory)
-        }
         guard let directory = models == .best ? best : directory else {
             return (
                 "no tessdata_best models are installed",
@@ -79,7 +76,7 @@ package struct InstalledLanguages: LanguageCatalogue {
     }
 
     package func complaint(about profile: Profile) -> (message: String, hint: String)? {
-        if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) {
+        if profile.requiresDetector, !ModelDirectory.hasOrientationModel(in: directory) {
             return missingDetector(
                 profile.rotatesPages ? "--rotate-pages" : "--quality \(profile.quality.rawValue)", in: directory)
         }

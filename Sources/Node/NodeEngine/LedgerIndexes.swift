@@ -45,11 +45,13 @@ extension ConfidenceIndex {
     convenience init(reader: LedgerReader, facts: NodeFacts) throws(LedgerError) {
         try self.init(reader: reader, node: facts.id, layout: facts.layout) { body in
             guard let result = try? ResultCodec.decode(body, withOutputs: false) else { return nil }
-            return PageRating(
+            var rating = PageRating(
                 pageCount: result.pages.count - result.unreadPageCount,
                 lowConfidenceCount: result.pageIndices(below: .review).count,
                 lowest: result.pages.compactMap(\.reviewConfidence).min(),
                 accuracies: result.pages.compactMap(\.accuracy))
+            rating.otherLanguageCount = result.pages.count { $0.estimate?.cause == .language }
+            return rating
         }
     }
 }

@@ -17,6 +17,7 @@ package final class MachineFaults: Sendable {
 
         /// The line model. No language has this name.
         static let lines = Model(name: "", set: .fast)
+        static let detector: Model = Model(name: JobRequirement.orientationModel, set: .fast)
     }
 
     private struct Finding {
@@ -76,13 +77,12 @@ package final class MachineFaults: Sendable {
         let automatic = LanguageSpecification.automatic
         for model in broken {
             usable[model.set]?.remove(model.name)
-            if model == Model(name: JobRequirement.orientationModel, set: .fast) {
-                usable = usable.mapValues { $0.subtracting([automatic]) }
-            }
+            if model == .detector { usable = usable.mapValues { $0.subtracting([automatic]) } }
             if models(of: automatic, model.set).contains(model) { abilities.lacked[model.set] = [automatic] }
         }
         abilities.models = usable
         abilities.hasLineModel = installed.hasLineModel && !broken.contains(.lines)
+        abilities.hasBrokenDetector = broken.contains(.detector)
         return abilities
     }
 
@@ -152,7 +152,8 @@ package final class MachineFaults: Sendable {
 
     /// The outcome that counts: `returned` for a failure that is this machine's fault. Blocks while models are tested.
     func judge(_ outcome: WorkOutcome, of assignment: Assignment) -> WorkOutcome {
-        if case .recognised = outcome {
+        // Only the temporary node of `run` starts its workers on demand, and it has no peers to compare models with.
+        if case .recognised = outcome, !workers.startsOnDemand {
             for model in models(of: assignment.specification.language, assignment.profile.models) {
                 usedModels.note(model.name, model.set)
             }
@@ -180,12 +181,15 @@ package final class MachineFaults: Sendable {
     private var isStopped: Bool { state.withLock { $0.isStopped } }
 
     private func canRun(_ assignment: Assignment) -> Bool {
-        for case .language(let name, let set) in JobRequirement.support(for: assignment.profile)
-        where !canRead(name, set) {
-            return false
+        let abilities: NodeAbilities = abilities
+        let language = JobRequirement.language(assignment.specification.language, assignment.profile.models)
+        return (JobRequirement.support(for: assignment.profile) + [language]).allSatisfy { need in
+            switch need {
+            case .language(let name, let set): abilities.canRead(name, set)
+            case .option(let pair): abilities.supports(pair)
+            case .reader, .origin: true
+            }
         }
-        return canRead(assignment.specification.language, assignment.profile.models)
-            && (!assignment.profile.needsLineModel || abilities.hasLineModel)
     }
 
     /// Tests the models of a job until one fails. The orientation and line models come last: their tests need a working language.
@@ -197,6 +201,7 @@ package final class MachineFaults: Sendable {
             needed.append(Model(name: JobRequirement.orientationModel, set: own))
         }
         guard let first = needed.first else { return }
+        if assignment.profile.quality == .auto { needed += installedDetector }
         if assignment.profile.needsLineModel { needed.append(.lines) }
         for model in needed where canRun(assignment) {
             if let known = state.withLock({ $0.passed[model] }), known.facts == facts(of: model) {
@@ -268,9 +273,10 @@ package final class MachineFaults: Sendable {
         }
         return LanguageCandidates.names(language, in: directory(of: Model(name: language, set: set))).map {
             Model(name: $0, set: set)
-        }
-            + [Model(name: JobRequirement.orientationModel, set: .fast)]
+        } + installedDetector
     }
+
+    private var installedDetector: [Model] { facts(of: .detector) == nil ? [] : [.detector] }
 
     private func directory(of model: Model) -> String {
         workers.directory(of: model.name, model.set) ?? workers.tessdata

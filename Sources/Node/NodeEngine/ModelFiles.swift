@@ -87,7 +87,7 @@ final class ModelFiles: Sendable {
                 }
             }
         }
-        if listing.readable.contains(JobRequirement.orientationModel) {
+        if listing.readable.contains(where: { $0 != JobRequirement.orientationModel }) {
             listing.readable.insert(LanguageSpecification.automatic)
         }
         return listing

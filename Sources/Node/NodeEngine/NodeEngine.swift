@@ -137,7 +137,7 @@ package struct NodeEngine: Sendable {
             instructionSet: Recogniser.instructionSet,
             processID: getpid(), startedAt: .now, stopDeadline: options.stopDeadline,
             replicas: options.replicas)
-        (facts.webAddress, facts.detectsLanguage) = (options.webAddress, options.detectsLanguage)
+        (facts.webAddress, facts.isTemporary) = (options.webAddress, options.workers.startsOnDemand)
         self.facts = facts
     }
 

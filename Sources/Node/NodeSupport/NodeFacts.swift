@@ -11,11 +11,11 @@ package struct NodeFacts: Sendable {
     package var dataDirectory: String
     package var layout: ShardLayout
     package var slotCount: Int
-    /// Language of submissions that name none.
+    /// Language of submissions that name none; empty if it depends on the quality level.
     package var defaultLanguage: String
-    /// See `NodeOptions.detectsLanguage`.
-    package var detectsLanguage: Bool = true
     package var defaultProfile: Profile
+    /// Whether it serves one `node run` alone.
+    package var isTemporary: Bool = false
     /// "tesseract 5.3.0 leptonica-1.82.0".
     package var engine: String
     /// The instruction set whose code Tesseract has chosen here; nil where it does not tell.

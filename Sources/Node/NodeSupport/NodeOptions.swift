@@ -26,9 +26,8 @@ package struct NodeOptions: Sendable {
     package var waitForWork: Duration?
     /// With `exitWhenIdle`: how long work may make no progress before the nodes leave it to its sinks; nil waits forever.
     package var exitWhenStalled: Duration?
-    package var defaultLanguage = "eng"
-    /// Whether `Profile.Quality.auto` detects the language instead.
-    package var detectsLanguage: Bool = true
+    /// Empty if it depends on the quality level.
+    package var defaultLanguage: String = ""
     package var defaultProfile = Profile.standard
     /// "HOST[:PORT]": nodes through which the cluster is found.
     package var seeds: [String] = []

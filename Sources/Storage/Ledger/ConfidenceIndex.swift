@@ -22,6 +22,8 @@ package struct PageRating: Hashable, Sendable {
     package let lowest: Float?
     /// Of the pages that have one, 0...100.
     package let accuracies: [Float]
+    /// Pages that seem to be in a language whose model has not read them.
+    package var otherLanguageCount: Int = 0
 
     package init(pageCount: Int, lowConfidenceCount: Int, lowest: Float?, accuracies: [Float] = []) {
         self.accuracies = accuracies
@@ -40,20 +42,22 @@ package struct PageTally: Hashable, Sendable {
     /// The pages that have an estimated accuracy, and the sum of those in thousandths of a per cent.
     package var ratedCount: Int = 0
     package var accuracySum: Int = 0
+    package var otherLanguageCount: Int = 0
 
     package init() {}
 
-    /// From five columns, which may be damaged: any number may stand there.
+    /// From six columns, which may be damaged: any number may stand there.
     fileprivate init(_ row: SQLStatement, from column: Int32) {
         func count(_ offset: Int32) -> Int { Int(min(max(row.integer(column + offset), 0), 1 << 50)) }
         (resultCount, pageCount, lowConfidenceCount) = (count(0), count(1), count(2))
-        (ratedCount, accuracySum) = (count(3), count(4))
+        (ratedCount, accuracySum, otherLanguageCount) = (count(3), count(4), count(5))
     }
 
     fileprivate init(_ rating: PageRating?) {
         (resultCount, pageCount, lowConfidenceCount) = (1, rating?.pageCount ?? 0, rating?.lowConfidenceCount ?? 0)
         let accuracies: [Int] = rating?.accuracies.map(ConfidenceIndex.thousandths) ?? []
         (ratedCount, accuracySum) = (accuracies.count, accuracies.reduce(0, +))
+        otherLanguageCount = rating?.otherLanguageCount ?? 0
     }
 
     fileprivate mutating func add(_ other: PageTally, times sign: Int = 1) {
@@ -62,6 +66,7 @@ package struct PageTally: Hashable, Sendable {
         lowConfidenceCount = max(0, lowConfidenceCount + sign * other.lowConfidenceCount)
         ratedCount = max(0, ratedCount + sign * other.ratedCount)
         accuracySum = max(0, accuracySum + sign * other.accuracySum)
+        otherLanguageCount = max(0, otherLanguageCount + sign * other.otherLanguageCount)
     }
 }
 
@@ -94,7 +99,7 @@ package final class ConfidenceIndex: Sendable {
     }
 
     /// Shape and meaning of the tables: `PRAGMA user_version`. An index of another version is rebuilt.
-    private static let version = 5
+    private static let version = 6
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200
@@ -136,11 +141,12 @@ package final class ConfidenceIndex: Sendable {
                 BEGIN IMMEDIATE;
                 CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
                 -- Pages, those to review, and the lowest confidence in thousandths; null without words. Then the pages with
-                -- an estimated accuracy, and the sum and the lowest of those in thousandths.
+                -- an estimated accuracy, and the sum and the lowest of those in thousandths. Last, the pages in another language.
                 CREATE TABLE rated(
                     record INTEGER PRIMARY KEY, result INTEGER NOT NULL, batch INTEGER NOT NULL, shard INTEGER NOT NULL,
                     pages INTEGER NOT NULL, poor INTEGER NOT NULL, lowest INTEGER,
-                    estimated INTEGER NOT NULL, accuracy INTEGER NOT NULL, lowest_accuracy INTEGER) STRICT;
+                    estimated INTEGER NOT NULL, accuracy INTEGER NOT NULL, lowest_accuracy INTEGER,
+                    other_language INTEGER NOT NULL) STRICT;
                 PRAGMA user_version = \(version);
                 """)
             let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
@@ -160,8 +166,8 @@ package final class ConfidenceIndex: Sendable {
         query.reset()
         var counts = Tallies()
         let sums = try connection.prepare(
-            "SELECT batch, shard, count(*), sum(pages), sum(poor), sum(estimated), sum(accuracy) FROM rated GROUP BY batch, shard"
-        )
+            "SELECT batch, shard, count(*), sum(pages), sum(poor), sum(estimated), sum(accuracy), sum(other_language) "
+                + "FROM rated GROUP BY batch, shard")
         while try sums.step() {
             counts.add(PageTally(sums, from: 2), batch: Int(sums.integer(0)), shard: Int(sums.integer(1)))
         }
@@ -201,7 +207,7 @@ package final class ConfidenceIndex: Sendable {
         guard let end = results.last else { return 0 }
         var counts = state.counts
         try connection.transaction { () throws(LedgerError) in
-            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
+            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
             for result in results {
                 try Self.remove(record: result.sequence, connection, &counts)
                 let rating = rate(result.result.body)
@@ -217,6 +223,7 @@ package final class ConfidenceIndex: Sendable {
                 insert.bind(8, tally.ratedCount)
                 insert.bind(9, tally.accuracySum)
                 insert.bind(10, rating?.accuracies.min().map { Int64(Self.thousandths($0)) })
+                insert.bind(11, tally.otherLanguageCount)
                 try insert.run()
                 counts.add(tally, batch: cell.batch, shard: cell.shard)
             }
@@ -235,7 +242,8 @@ package final class ConfidenceIndex: Sendable {
     ) throws(LedgerError) {
         // Most records have no row yet, and a query costs far less than `DELETE … RETURNING`.
         let row = try connection.query(
-            "SELECT batch, shard, 1, pages, poor, estimated, accuracy FROM rated WHERE record = ?", [record])
+            "SELECT batch, shard, 1, pages, poor, estimated, accuracy, other_language FROM rated WHERE record = ?",
+            [record])
         guard try row.step() else { return }
         counts.add(PageTally(row, from: 2), batch: Int(row.integer(0)), shard: Int(row.integer(1)), times: -1)
         row.reset()

@@ -10,10 +10,11 @@ package enum TestEnvironment {
     /// This process's environment, isolated.
     package static let inherited = isolated(ProcessInfo.processInfo.environment)
 
-    /// Removes AWS credentials and node settings, and turns off cloud detection.
+    /// Removes AWS credentials and node settings, and turns off cloud detection. The default quality level is
+    /// plain, which is the fastest and gives Tesseract's text.
     package static func isolated(_ environment: [String: String]) -> [String: String] {
         var kept = environment.filter { !$0.key.hasPrefix("AWS_") && !$0.key.hasPrefix("NODE_") }
-        kept[cloudProvider] = "none"
+        (kept[cloudProvider], kept["NODE_QUALITY"]) = ("none", "plain")
         return kept
     }
 }

@@ -55,6 +55,8 @@ package struct BatchStatus: JobCounting, Sendable {
     package var lowConfidencePages: UInt64?
     /// The mean estimated accuracy of its pages, 0...100.
     package var accuracy: Double?
+    /// Pages that seem to be in a language whose model has not read them.
+    package var otherLanguagePages: UInt64 = 0
     package var completeness: CompletenessReport = CompletenessReport()
     /// NAME#N, if several batches have this name.
     package var selector: String?

@@ -53,6 +53,8 @@ package struct WorkStatus: JobCounting, Sendable {
     package var lowConfidencePages: UInt64?
     /// As in `BatchStatus`.
     package var accuracy: Double?
+    /// Pages that seem to be in a language whose model has not read them.
+    package var otherLanguagePages: UInt64 = 0
     /// Whether `lowConfidencePages` covers every result.
     package var hasAllConfidences: Bool = false
     package var completeness: CompletenessReport = CompletenessReport()

@@ -60,9 +60,13 @@ struct MarkdownDocument {
         let isReadable: Bool = hocr?.count ?? result.pages.count == result.pages.count
         for (index, page) in result.pages.enumerated() {
             let isNonsense: Bool = !page.isBlank && Self.nonsense.selects(page)
+            // The estimate of an unchecked text is that of the reading which it has replaced.
+            let warning: String =
+                page.estimate?.cause == .unchecked
+                ? "nothing confirms the fallback engine's text" : "most of its words are probably wrong"
             let status: String? =
                 page.notes.damage.map { (page.notes.isUnread ? "failed: " : "damaged: ") + $0 }
-                ?? (isNonsense ? "unreliable: most of its words are probably wrong" : nil)
+                ?? (isNonsense ? "unreliable: \(warning)" : nil)
             let stored: Page? = page.stored?.page
             var printed = PrintedPage(
                 number: first + index, stored ?? page.content, measured: stored ?? (isReadable ? hocr?[index] : nil))
@@ -153,14 +157,4 @@ struct MarkdownDocument {
 extension ExportRecord {
     /// What the markers of a job without a result say.
     var markdownStatus: String { outcome.name + (failure.map { ": \($0.text)" } ?? "") }
-}
-
-/// What a batch stored too little for.
-package enum MarkdownAdvice {
-    /// Names the option that a batch lacks for tables.
-    ///
-    /// - Parameter quality: nil if an earlier release did not record it.
-    package static func notes(quality: String?) -> [String] {
-        NoTables.isExpected(at: quality) ? ["tables become paragraphs in Markdown without --quality better"] : []
-    }
 }

@@ -53,7 +53,6 @@ export async function batch(main, questions) {
 /** @param {string} batch @param {string} format @param {boolean} isPartial */
 function download(batch, format, isPartial) {
   const href = address("./api/export", { batch, format, partial: `${isPartial}` });
-  if (format === "markdown") return h("a", { href, title: "Tables need --quality better" }, format);
   // Only the export itself shows whether a batch has tables.
   return format !== "tables" ? h("a", { href }, format) : button(format, async () => {
     await save(href, `${batch}${isPartial ? ".partial" : ""}.tables.tar`);

@@ -145,15 +145,11 @@ export function again(label, what, send = change) {
     h("option", { value: "best" }, "better, slower"), h("option", { value: "fast" }, "fast"));
   const quality = h("select", { name: "quality" }, h("option", { value: "" }, "unchanged"));
   qualities().then((levels) => quality.append(...levels.filter((level) => level !== "plain").map((level) => h("option", { value: level }, level))));
-  const turned = h("input", { type: "checkbox" });
   return h("details.again", {}, h("summary", {}, label), h("div.tools", {},
-    h("label", {}, "Language ", language), h("label", {}, "Models ", models), h("label", {}, turned, " Auto-rotate"),
-    h("label", { title: "Higher levels clean up the image and recognise tables" }, "Quality ", quality),
+    h("label", {}, "Language ", language), h("label", {}, "Models ", models),
+    h("label", { title: "All these levels rotate pages, clean them up and recognise tables" }, "Quality ", quality),
     button("Reprocess", () => {
-      const reading = {
-        language: language.value.trim(), models: models.value, rotates_pages: turned.checked,
-        quality: quality.value,
-      };
+      const reading = { language: language.value.trim(), models: models.value, quality: quality.value };
       if (!Object.values(reading).some(Boolean)) return "Change at least one option.";
       return send({ kind: "redo", ...what, ...reading });
     }),

@@ -16,7 +16,7 @@ const LISTED = 200;
 /** Characters of the name of an upload. */
 const NAME_LIMIT = 255;
 
-const LEVELS = { plain: "fastest", better: "for low-quality scans, columns and tables", best: "slowest" };
+const LEVELS = { auto: "chosen for each page", plain: "fastest", better: "for low-quality scans, columns and tables", best: "slowest" };
 
 /** @typedef {{name: string, read: () => Promise<File>}} Item */
 /** @typedef {Promise<Record<string, string>>} Settings the batch of an upload, and its options */

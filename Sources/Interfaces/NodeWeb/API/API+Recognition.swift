@@ -54,12 +54,11 @@ extension API {
         }
         let pageCount: Int = records.compactMap(\.result).map { $0.pages.count - $0.unreadPageCount }.reduce(0, +)
         meter.noteDocument(pageCount: pageCount, taking: .now - start)
-        let advice: [String] = MarkdownAdvice.notes(quality: profile.quality.rawValue)
         let unused: [String] = RecognitionRequest(options: options).warnings(forOutputs: [
             (format.kind ?? .words).output
         ])
         return Response(bytes, type: format.mediaType).warning(
-            warnings + (format == .markdown ? advice : []) + call.styleWarnings + call.overrideWarnings + unused)
+            warnings + call.styleWarnings + call.overrideWarnings + unused)
     }
 
     /// Runs work that blocks, and that can ask whether the task has been cancelled.

@@ -98,7 +98,7 @@ package enum NodeClient {
                 hint: name == serviceDirectory
                     ? "check the service: systemctl status ocr-node"
                     : "if a node is running in another data directory, select it with --data-dir DIR or NODE_DATA_DIR; otherwise start one with `node start`"
-                        + " (`node run` stops its own node when it ends)",
+                        + ". `node run --to DIR` leaves no node: see DIR/pages-to-review.tsv and `node search --from DIR`",
                 kind: .unavailable)
         default:
             OperationError(

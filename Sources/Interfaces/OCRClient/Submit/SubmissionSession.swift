@@ -363,6 +363,7 @@ package final class SubmissionSession: Sendable {
     }
 
     private func take(_ progress: Ocr_V1_SubmitProgress) {
+        if !progress.note.isEmpty { note(progress.note) }
         for rejection in progress.rejected {
             skip(SourceReference(bytes: Array(rejection.source)), rejection.reason)
         }

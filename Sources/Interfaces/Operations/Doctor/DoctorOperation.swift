@@ -84,7 +84,7 @@ struct Doctor {
         let path = NodeConfiguration.locate(flag: context.configurationFile, environment: environment)
         var configuration = NodeConfiguration()
         do throws(ConfigurationError) {
-            configuration = try .load(path: path)
+            configuration = try .load(path: path, environment: environment)
             findings.append(DoctorFinding("configuration", .ok, path ?? "no file; using the defaults"))
         } catch {
             findings.append(DoctorFinding("configuration", .fail, error.message, fix: error.hint))
@@ -293,7 +293,7 @@ struct Doctor {
         return [DoctorFinding("best models", .ok, "\(names) in \(best)")]
     }
 
-    /// Checks that pages can be rotated and languages detected. It fails only if the configuration needs that.
+    /// Checks that pages can be rotated. It fails only if the configuration needs that.
     private func orientation(_ configuration: NodeConfiguration, _ languages: InstalledLanguages) -> DoctorFinding {
         var wanted = configuration.profile
         // The line model has its own check.
@@ -303,11 +303,10 @@ struct Doctor {
         }
         wanted.rotatesPages = true
         guard let complaint = languages.complaint(about: wanted) else {
-            return DoctorFinding(
-                "orientation", .ok, "the osd model is installed: --rotate-pages and --language auto work")
+            return DoctorFinding("orientation", .ok, "the osd model is installed: sideways pages are rotated")
         }
         return DoctorFinding(
-            "orientation", .warn, complaint.message + " (nor does --language auto work)", fix: complaint.hint)
+            "orientation", .warn, "the osd model is not installed: sideways pages are not rotated", fix: complaint.hint)
     }
 
     /// Starts one worker and lets it say what confines it, and whose functions recognise.

@@ -41,18 +41,15 @@ extension OperationContext {
     }
 
     /// Passes the current parts of one file to `take`, with their texts wherever those are.
-    ///
-    /// - Parameter check: may refuse the batch.
     func readFile(
         _ source: SourceReference, in batch: String, from admin: AdminClient,
-        check: @escaping (ExportHeader) throws -> Void = { _ in },
         take: @escaping (ExportRecord) async throws -> Void
     ) async throws {
         // Other files of the batch may be in any state.
         var request = RecordQuery(batch: batch, acceptsPartial: true)
         request.file = source
         do {
-            try await readRecords(request, from: admin, into: FileSelection(source, check, take))
+            try await readRecords(request, from: admin, into: FileSelection(source, take))
         } catch is FileSelection.Passed {}
     }
 }
@@ -65,17 +62,13 @@ private final class FileSelection: RecordConsumer, @unchecked Sendable {
     struct Passed: Error {}
 
     private let source: SourceReference
-    private let checkHeader: (ExportHeader) throws -> Void
     private let forward: (ExportRecord) async throws -> Void
 
-    init(
-        _ source: SourceReference, _ check: @escaping (ExportHeader) throws -> Void,
-        _ forward: @escaping (ExportRecord) async throws -> Void
-    ) {
-        (self.source, checkHeader, self.forward) = (source, check, forward)
+    init(_ source: SourceReference, _ forward: @escaping (ExportRecord) async throws -> Void) {
+        (self.source, self.forward) = (source, forward)
     }
 
-    func begin(_ header: ExportHeader) throws { try checkHeader(header) }
+    func begin(_ header: ExportHeader) {}
     func check(_ label: SinkLabel) {}
     func begin(_ results: SinkResults) {}
 

@@ -129,7 +129,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             throw ExportSummary.pendingFailure(
                 done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
         }
-        advise(quality: counts.quality)
+        if NoTables.isExpected(at: counts.quality) { plan.requiresTables = true }
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         if let sink = header.sink {
             guard header.undelivered == 0 || acceptsPartial else {
@@ -149,14 +149,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     }
 
     func check(_ label: SinkLabel) {
-        if request.sink != nil { advise(quality: label.options?["quality"]) }
-    }
-
-    /// Makes sure that the user learns of an option that the format needs.
-    private func advise(quality: String?) {
-        if NoTables.isExpected(at: quality) { plan.requiresTables = true }
-        guard plan.format == .markdown else { return }
-        for note in MarkdownAdvice.notes(quality: quality) { context.report(.warning(note)) }
+        if request.sink != nil, NoTables.isExpected(at: label.options?["quality"]) { plan.requiresTables = true }
     }
 
     func begin(_ results: SinkResults) throws {
@@ -227,10 +220,6 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             && UInt64(tally.cancelled) == counts.cancelled && UInt64(tally.total) == counts.total
         if !isSame { throw StaleExport() }
     }
-}
-
-extension ExportHeader {
-    var markdownNotes: [String] { MarkdownAdvice.notes(quality: counts.quality) }
 }
 
 extension TreeKind {

@@ -151,9 +151,7 @@ extension OperationContext {
         stage.missingPDF = .refused
         try await withNode { admin in
             try await stage.begin(admin)
-            try await readFile(source, in: batch, from: admin) { header in
-                for note in header.markdownNotes where format == .markdown { report(.warning(note)) }
-            } take: { record in
+            try await readFile(source, in: batch, from: admin) { record in
                 try format.kind?.require(in: record)
                 try await stage.take(record) { try document.add($0) }
             }

@@ -25,10 +25,7 @@ extension OperationContext {
         guard file.records.contains(where: { $0.result?.isWhole == false }) || file.jobs.count >= Limits.lookupCount
         else { return }
         var rows: [ExportRecord] = []
-        try await readFile(file.jobs[0].record.source, in: batch, from: admin) { _ in
-        } take: {
-            rows.append($0)
-        }
+        try await readFile(file.jobs[0].record.source, in: batch, from: admin) { rows.append($0) }
         let byJob = Dictionary(rows.map { ($0.job, $0) }) { first, _ in first }
         for index in file.jobs.indices {
             file.jobs[index].record = byJob[file.jobs[index].record.job] ?? file.jobs[index].record

@@ -260,7 +260,7 @@ private struct PlanTrials {
         var level = PlanLevel(quality: profile.quality.rawValue, reader: reader?.name)
         var missing = Set(
             Set(images.map(\.language)).flatMap { ModelDirectory.missing(specification: $0, in: directory) })
-        if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) { missing.insert("osd") }
+        if profile.requiresDetector, !ModelDirectory.hasOrientationModel(in: directory) { missing.insert("osd") }
         guard missing.isEmpty else {
             level.complaint = "no model for \(missing.sorted().joined(separator: ", ")) in \(directory)"
             return level

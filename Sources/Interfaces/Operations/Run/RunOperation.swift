@@ -193,6 +193,10 @@ private final class RunOperation: Sendable {
         try Task.checkCancellation()
         let directory = try runDirectory.makeDirectory()
         if runDirectory.isScratch { flags.append("--scratch") }
+        // Looking for an equal image begins with hashing every model.
+        if runDirectory.isScratch, !input.isList, input.named.count == 1, FileStatus(input.named[0])?.isFile == true {
+            flags.append("--no-reuse")
+        }
         let path = String(decoding: directory, as: UTF8.self)
         let own = try await PrivateNode.start(at: path, flags: flags, context: context)
         runDirectory.noteNode()
@@ -244,9 +248,7 @@ private final class RunOperation: Sendable {
             }
             let obstacle = try await follow(tally.batch, writer, admin)
             var summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
-            if summary.lowConfidencePages > 0 {
-                summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
-            }
+            summary.quality = writer.quality
             if let folder = request.folder { try writeReviewList(of: &summary, in: folder) }
             if obstacle == nil {
                 let prefixes: [[UInt8]] = await scopes(of: input.prefixes)
@@ -257,9 +259,7 @@ private final class RunOperation: Sendable {
             }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
-                lacksTables: writer.lacksTables,
-                markdownNotes: request.kinds.contains(.markdown) ? writer.markdownNotes : [],
-                obstacle: obstacle.map { failure($0, pending: summary.pending) })
+                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
     }
 

@@ -77,8 +77,6 @@ package struct RunResult: Sendable {
     package let folder: FolderReport?
     /// Whether tables were asked for, and no page has one.
     package let lacksTables: Bool
-    /// See `MarkdownAdvice`.
-    package let markdownNotes: [String]
     /// Why work remains.
     package let obstacle: OperationError?
 

@@ -40,9 +40,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private let isFiltered: Bool
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
-    private(set) var markdownNotes: [String] = []
     private let kinds: [TreeKind]
-    private var quality: String?
+    private(set) var quality: String?
     /// Nil without a folder.
     private var unfinished: UnfinishedRuns?
     private let inputs: [UnfinishedRuns.Input]
@@ -202,7 +201,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         let facts = ExportFacts(
             batch: header.counts.name, generation: header.generation, createdSeconds: header.createdSeconds)
         if exportRuns != nil { exportRuns = try exports.map { try ExportRun($0.plan, facts, output: $0.output) } }
-        (markdownNotes, quality) = (header.markdownNotes, header.counts.quality)
+        quality = header.counts.quality
         // A sink has no lines of pending jobs.
         if header.sink != nil { summary.addPending(header.counts.remaining) }
     }

@@ -104,7 +104,7 @@ package enum NodeSettings {
 extension NodeConfiguration {
     /// Reads the file that `--config`, the environment or the usual paths name. Throws `OperationError`.
     package static func found(flag: String?, environment: [String: String]) throws -> NodeConfiguration {
-        do { return try load(path: locate(flag: flag, environment: environment)) } catch {
+        do { return try load(path: locate(flag: flag, environment: environment), environment: environment) } catch {
             throw OperationError(from: error)
         }
     }

@@ -183,13 +183,13 @@ package struct ExportCommand: AsyncParsableCommand {
                 request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
             }
             let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
-            await report(tally, batch: from == nil ? batch : nil)
+            report(tally, batch: from == nil ? batch : nil)
             return tally.verdict.hasAllText || partial || allowFailed ? 0 : OperationError.Kind.incomplete.exitStatus
         }
     }
 
     /// - Parameter batch: the one in the cluster; nil for results of a sink alone.
-    private func report(_ tally: ExportTally, batch: String?) async {
+    private func report(_ tally: ExportTally, batch: String?) {
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw("") }
         Output.message(tally.summary)
         if let counts = tally.damageCounts {
@@ -203,12 +203,10 @@ package struct ExportCommand: AsyncParsableCommand {
             let count: String = HumanText.count(UInt64(tally.missingPDFCount))
             Output.message("the sink has no PDF for \(count) of the jobs; the export lists them among its failures")
         }
-        if tally.lowConfidencePageCount > 0 {
-            let quality: String? =
-                batch == nil ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
-            let note = LowConfidencePages.note(
-                UInt64(tally.lowConfidencePageCount), quality: quality, batch: batch, isListed: batch != nil)
-            if let note { Output.message(note) }
+        if let note = LowConfidencePages.note(
+            UInt64(tally.lowConfidencePageCount), batch: batch, isListed: batch != nil)
+        {
+            Output.message(note)
         }
         if chosenFormat == .tables, tally.tableCount == 0 { Output.message(NoTables.text) }
     }

@@ -66,7 +66,7 @@ struct ModelsInstallCommand: AsyncParsableCommand {
         abstract: "Download, test and install models. Running nodes use them without a restart.",
         discussion: """
             fast: Tesseract's standard models, for --language. best: its tessdata_best models, for --model best. \
-            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality best, about 32 MB. As root it installs \
+            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality auto and best, about 32 MB. As root it installs \
             for all users and the service. See docs/guides/models.md.
 
             Example: node models install fast deu fra

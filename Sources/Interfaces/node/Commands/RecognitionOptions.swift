@@ -11,7 +11,8 @@ package struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
     @Option(
         name: OptionNames.all("--language"),
         help: ArgumentHelp(
-            "Language of the images, such as eng or deu+eng; auto detects it for each page.", valueName: "language"))
+            "Language of the images, such as eng or deu+eng; auto detects it for each page. The default is auto at "
+                + "--quality auto, and eng at the other levels.", valueName: "language"))
     package var language: String?
 
     @OptionGroup package var byPath: LanguageForOptions

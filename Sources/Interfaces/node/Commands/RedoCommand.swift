@@ -14,7 +14,7 @@ package struct RedoCommand: AsyncParsableCommand {
             Uses the best models unless --language or another recognition option is given. A result \
             is replaced only by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
 
-            Example: node redo --batch letters --below-accuracy 90 --quality better
+            Example: node redo --batch letters --below-accuracy 90 --quality best
             """)
 
     @OptionGroup package var client: ClientOptions
@@ -53,12 +53,7 @@ package struct RedoCommand: AsyncParsableCommand {
             if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
                 Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
             }
-            let (batches, passes): (BatchList, [RedoProgress])
-            do {
-                (batches, passes) = try await client.withNode { (try await $0.batches(), try await follow($0)) }
-            } catch {
-                throw advised(OperationError(from: error))
-            }
+            let (batches, passes) = try await client.withNode { (try await $0.batches(), try await follow($0)) }
             Output.endProgress()
             report(passes)
             for counts in passes.compactMap({ batches.batch(named: batch ?? $0.batch)?.counts }) {
@@ -66,15 +61,6 @@ package struct RedoCommand: AsyncParsableCommand {
             }
             return try end(passes)
         }
-    }
-
-    /// Adds an alternative where the best models, which the user did not ask for, are missing.
-    private func advised(_ failure: OperationError) -> OperationError {
-        guard language == nil, profile.asked.isEmpty, failure.code.hasSuffix("-not-installed") else { return failure }
-        return OperationError(
-            failure.message,
-            hint: "add --quality better or --rotate-pages, which use the installed models; or \(failure.hint)",
-            kind: failure.kind, code: failure.code)
     }
 
     /// The last word on each batch.

@@ -209,13 +209,16 @@ package struct RunCommand: AsyncParsableCommand {
     private func report(_ result: RunResult) {
         let notes: [String] =
             quiet
-            ? result.summary.problems : result.summary.notes + result.markdownNotes + result.staleNotes(prunes: prune)
+            ? result.summary.problems : result.summary.notes + result.staleNotes(prunes: prune)
         for line in notes + result.warnings { Output.message(line) }
         if json { Output.resultLine(result.json.line) }
         // In a pipe, only a node that the user may not expect is worth a line.
         if case .temporary = result.node, output.isStream { return }
         if !quiet, let accuracy = result.summary.accuracy {
             Output.message(LowConfidencePages.note(accuracy: accuracy))
+        }
+        if !quiet, case .temporary = result.node, result.folder != nil {
+            Output.message("to search the results: node search WORDS --from \(ShellWord.quoted(output.name))")
         }
         if !quiet { Output.message(result.work) }
         if !output.isStream, !quiet || result.shortfall != nil { Output.message(result.counts(in: output.name)) }

@@ -126,12 +126,6 @@ package struct ShowCommand: AsyncParsableCommand {
             for record in file.records { try stream.write(record) }
         }
         try stream.finish()
-        if kind == .markdown, let batch = try await client.withNode({ try await $0.batches() }).batch(named: file.batch)
-        {
-            for note in MarkdownAdvice.notes(quality: batch.profile.quality.rawValue) {
-                Output.message(note)
-            }
-        }
         if kind == .tables, stream.count == 0, code == 0 { Output.message(NoTables.text) }
         return code
     }

@@ -65,13 +65,9 @@ package struct WaitCommand: AsyncParsableCommand {
                 Output.show(.warning("there are no jobs to wait for"))
             }
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
-            let quality: String? =
-                json || last.lowConfidencePages ?? 0 == 0
-                ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
             let notes = [
                 result.files.note(batch: batch),
-                LowConfidencePages.note(
-                    last.lowConfidencePages ?? 0, quality: quality, isComplete: last.hasAllConfidences, batch: batch),
+                LowConfidencePages.note(last.lowConfidencePages ?? 0, isComplete: last.hasAllConfidences, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
             return allowFailed ? 0 : result.verdict.shortfall?.exitStatus ?? 0

@@ -652,6 +652,12 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
   /// Clears the value of `accuracy`. Subsequent reads from it will return its default value.
   package mutating func clearAccuracy() {_uniqueStorage()._accuracy = nil}
 
+  /// Pages that seem to be in a language whose model has not read them.
+  package var otherLanguagePages: UInt64 {
+    get {_storage._otherLanguagePages}
+    set {_uniqueStorage()._otherLanguagePages = newValue}
+  }
+
   /// Of all batches together. `complete` is true exactly when its state is "complete".
   package var completeness: Ocr_V1_CompletenessStatus {
     get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
@@ -872,6 +878,11 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
   package var hasAccuracy: Bool {_storage._accuracy != nil}
   /// Clears the value of `accuracy`. Subsequent reads from it will return its default value.
   package mutating func clearAccuracy() {_uniqueStorage()._accuracy = nil}
+
+  package var otherLanguagePages: UInt64 {
+    get {_storage._otherLanguagePages}
+    set {_uniqueStorage()._otherLanguagePages = newValue}
+  }
 
   package var completeness: Ocr_V1_CompletenessStatus {
     get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
@@ -1521,6 +1532,12 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
   /// Clears the value of `pagesPerSecond`. Subsequent reads from it will return its default value.
   package mutating func clearPagesPerSecond() {_uniqueStorage()._pagesPerSecond = nil}
 
+  /// Whether it knows the quality level auto. A node of 0.4 does not.
+  package var knowsAuto: Bool {
+    get {_storage._knowsAuto}
+    set {_uniqueStorage()._knowsAuto = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1767,66 +1784,117 @@ package nonisolated struct Ocr_V1_SubmitEnd: Sendable {
 }
 
 /// What a command names. The node completes it and stores it in the record of the submission.
-package nonisolated struct Ocr_V1_SubmitRecipe: Sendable {
+package nonisolated struct Ocr_V1_SubmitRecipe: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Absolute paths and URLs, without "-".
-  package var sources: [Data] = []
+  package var sources: [Data] {
+    get {_storage._sources}
+    set {_uniqueStorage()._sources = newValue}
+  }
 
   package var manifest: Data {
-    get {_manifest ?? Data()}
-    set {_manifest = newValue}
+    get {_storage._manifest ?? Data()}
+    set {_uniqueStorage()._manifest = newValue}
   }
   /// Returns true if `manifest` has been explicitly set.
-  package var hasManifest: Bool {self._manifest != nil}
+  package var hasManifest: Bool {_storage._manifest != nil}
   /// Clears the value of `manifest`. Subsequent reads from it will return its default value.
-  package mutating func clearManifest() {self._manifest = nil}
+  package mutating func clearManifest() {_uniqueStorage()._manifest = nil}
 
   /// "GLOB=language", each.
-  package var languageRules: [Data] = []
+  package var languageRules: [Data] {
+    get {_storage._languageRules}
+    set {_uniqueStorage()._languageRules = newValue}
+  }
 
-  package var readsInput: Bool = false
+  package var readsInput: Bool {
+    get {_storage._readsInput}
+    set {_uniqueStorage()._readsInput = newValue}
+  }
 
-  package var nullSeparated: Bool = false
+  package var nullSeparated: Bool {
+    get {_storage._nullSeparated}
+    set {_uniqueStorage()._nullSeparated = newValue}
+  }
 
   /// The command has more sources than can be recorded.
-  package var omitsSources: Bool = false
+  package var omitsSources: Bool {
+    get {_storage._omitsSources}
+    set {_uniqueStorage()._omitsSources = newValue}
+  }
 
   /// `submit --watch -`: the input has no planned end.
-  package var live: Bool = false
+  package var live: Bool {
+    get {_storage._live}
+    set {_uniqueStorage()._live = newValue}
+  }
 
   /// The remaining fields are set by the node.
-  package var language: String = String()
+  package var language: String {
+    get {_storage._language}
+    set {_uniqueStorage()._language = newValue}
+  }
 
-  package var priority: Int32 = 0
+  package var priority: Int32 {
+    get {_storage._priority}
+    set {_uniqueStorage()._priority = newValue}
+  }
 
   /// The id of the node through which it was submitted.
-  package var origin: Data = Data()
+  package var origin: Data {
+    get {_storage._origin}
+    set {_uniqueStorage()._origin = newValue}
+  }
 
   /// The folders of the first local sources, as that node sees them; empty if it cannot read one of them.
-  package var folders: [Ocr_V1_FolderMessage] = []
+  package var folders: [Ocr_V1_FolderMessage] {
+    get {_storage._folders}
+    set {_uniqueStorage()._folders = newValue}
+  }
 
   /// When it finished, in nanoseconds since 1970.
-  package var endedNanoseconds: Int64 = 0
+  package var endedNanoseconds: Int64 {
+    get {_storage._endedNanoseconds}
+    set {_uniqueStorage()._endedNanoseconds = newValue}
+  }
 
   /// Stored for a client before 0.2, which sent neither its rules nor which source is a manifest.
-  package var unspecified: Bool = false
+  package var unspecified: Bool {
+    get {_storage._unspecified}
+    set {_uniqueStorage()._unspecified = newValue}
+  }
 
   /// The patterns of --include and --exclude.
-  package var include: [Data] = []
+  package var include: [Data] {
+    get {_storage._include}
+    set {_uniqueStorage()._include = newValue}
+  }
 
-  package var exclude: [Data] = []
+  package var exclude: [Data] {
+    get {_storage._exclude}
+    set {_uniqueStorage()._exclude = newValue}
+  }
 
   /// --file-group; empty without it.
-  package var fileGroup: String = String()
+  package var fileGroup: String {
+    get {_storage._fileGroup}
+    set {_uniqueStorage()._fileGroup = newValue}
+  }
+
+  /// Whether the command named a quality level.
+  package var namesQuality: Bool {
+    get {_storage._namesQuality}
+    set {_uniqueStorage()._namesQuality = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _manifest: Data? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What tells a folder from one with the same path on another machine.
@@ -1982,91 +2050,65 @@ package nonisolated struct Ocr_V1_RepairCursor: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_SubmitHeader: @unchecked Sendable {
+package nonisolated struct Ocr_V1_SubmitHeader: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Empty: the latest batch of the same `sources` with options that agree; if there is none the node chooses a name (date and a
   /// short hash).
-  package var batch: String {
-    get {_storage._batch}
-    set {_uniqueStorage()._batch = newValue}
-  }
+  package var batch: String = String()
 
   /// Language of entries that name none; empty: that of the batch if it exists, else the node's default.
-  package var language: String {
-    get {_storage._language}
-    set {_uniqueStorage()._language = newValue}
-  }
+  package var language: String = String()
 
   /// Every language that entries may name by rule (--language-for): refused now when one is not installed.
-  package var ruleLanguages: [String] {
-    get {_storage._ruleLanguages}
-    set {_uniqueStorage()._ruleLanguages = newValue}
-  }
+  package var ruleLanguages: [String] = []
 
   package var profile: Ocr_V1_ProfileMessage {
-    get {_storage._profile ?? Ocr_V1_ProfileMessage()}
-    set {_uniqueStorage()._profile = newValue}
+    get {_profile ?? Ocr_V1_ProfileMessage()}
+    set {_profile = newValue}
   }
   /// Returns true if `profile` has been explicitly set.
-  package var hasProfile: Bool {_storage._profile != nil}
+  package var hasProfile: Bool {self._profile != nil}
   /// Clears the value of `profile`. Subsequent reads from it will return its default value.
-  package mutating func clearProfile() {_uniqueStorage()._profile = nil}
+  package mutating func clearProfile() {self._profile = nil}
 
-  package var priority: Int32 {
-    get {_storage._priority}
-    set {_uniqueStorage()._priority = newValue}
-  }
+  package var priority: Int32 = 0
 
   /// Count as if, change nothing.
-  package var dryRun: Bool {
-    get {_storage._dryRun}
-    set {_uniqueStorage()._dryRun = newValue}
-  }
+  package var dryRun: Bool = false
 
   /// Where results go as they are made: an absolute path or an s3:// URL; empty: nowhere, or where those of the batch go if
   /// it exists.
-  package var sink: String {
-    get {_storage._sink}
-    set {_uniqueStorage()._sink = newValue}
-  }
+  package var sink: String = String()
 
   /// What the command names: absolute paths and URLs. Empty where it cannot be named again (standard input).
-  package var sources: [Data] {
-    get {_storage._sources}
-    set {_uniqueStorage()._sources = newValue}
-  }
+  package var sources: [Data] = []
 
   /// A header without it is refused: it comes from a command that is too old.
   package var recipe: Ocr_V1_SubmitRecipe {
-    get {_storage._recipe ?? Ocr_V1_SubmitRecipe()}
-    set {_uniqueStorage()._recipe = newValue}
+    get {_recipe ?? Ocr_V1_SubmitRecipe()}
+    set {_recipe = newValue}
   }
   /// Returns true if `recipe` has been explicitly set.
-  package var hasRecipe: Bool {_storage._recipe != nil}
+  package var hasRecipe: Bool {self._recipe != nil}
   /// Clears the value of `recipe`. Subsequent reads from it will return its default value.
-  package mutating func clearRecipe() {_uniqueStorage()._recipe = nil}
+  package mutating func clearRecipe() {self._recipe = nil}
 
   /// When `batch` is empty: an omitted language, rule or option (except `outputs`) means the node's default, and does not
   /// agree with any other value.
-  package var exactOptions: Bool {
-    get {_storage._exactOptions}
-    set {_uniqueStorage()._exactOptions = newValue}
-  }
+  package var exactOptions: Bool = false
 
   /// Identifies the machine that uploads the files.
-  package var sender: String {
-    get {_storage._sender}
-    set {_uniqueStorage()._sender = newValue}
-  }
+  package var sender: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _profile: Ocr_V1_ProfileMessage? = nil
+  fileprivate var _recipe: Ocr_V1_SubmitRecipe? = nil
 }
 
 package nonisolated struct Ocr_V1_ProfileMessage: Sendable {
@@ -2264,6 +2306,12 @@ package nonisolated struct Ocr_V1_SubmitProgress: @unchecked Sendable {
   package var otherLanguageCount: UInt64 {
     get {_storage._otherLanguageCount}
     set {_uniqueStorage()._otherLanguageCount = newValue}
+  }
+
+  /// In the answer to a header: what the user should know about the batch's options.
+  package var note: String {
+    get {_storage._note}
+    set {_uniqueStorage()._note = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -5557,7 +5605,7 @@ nonisolated extension Ocr_V1_ClusterStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{1}accuracy\0\u{2}\u{8}completeness\0\u{2}\u{a}files\0\u{1}pages\0\u{3}pages_per_second\0\u{3}cluster_paused\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{1}accuracy\0\u{3}other_language_pages\0\u{2}\u{7}completeness\0\u{2}\u{a}files\0\u{1}pages\0\u{3}pages_per_second\0\u{3}cluster_paused\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64? = nil
@@ -5584,6 +5632,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _poorPages: UInt64? = nil
     var _poorPagesComplete: Bool = false
     var _accuracy: Double? = nil
+    var _otherLanguagePages: UInt64 = 0
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _files: UInt64? = nil
     var _pages: UInt64? = nil
@@ -5623,6 +5672,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _poorPages = source._poorPages
       _poorPagesComplete = source._poorPagesComplete
       _accuracy = source._accuracy
+      _otherLanguagePages = source._otherLanguagePages
       _completeness = source._completeness
       _files = source._files
       _pages = source._pages
@@ -5670,6 +5720,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._poorPagesComplete) }()
         case 42: try { try decoder.decodeSingularDoubleField(value: &_storage._accuracy) }()
+        case 43: try { try decoder.decodeSingularUInt64Field(value: &_storage._otherLanguagePages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
         case 61: try { try decoder.decodeSingularUInt64Field(value: &_storage._pages) }()
@@ -5759,6 +5810,9 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._accuracy {
         try visitor.visitSingularDoubleField(value: v, fieldNumber: 42)
       } }()
+      if _storage._otherLanguagePages != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._otherLanguagePages, fieldNumber: 43)
+      }
       try { if let v = _storage._completeness {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -5807,6 +5861,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._poorPagesComplete != rhs_storage._poorPagesComplete {return false}
         if _storage._accuracy != rhs_storage._accuracy {return false}
+        if _storage._otherLanguagePages != rhs_storage._otherLanguagePages {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._files != rhs_storage._files {return false}
         if _storage._pages != rhs_storage._pages {return false}
@@ -5933,7 +5988,7 @@ nonisolated extension Ocr_V1_UnfinishedSubmission: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{2}accuracy\0\u{2}\u{8}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0\u{1}quality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{2}accuracy\0\u{3}other_language_pages\0\u{2}\u{7}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0\u{1}quality\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -5949,6 +6004,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
     var _damaged: UInt64? = nil
     var _poorPages: UInt64? = nil
     var _accuracy: Double? = nil
+    var _otherLanguagePages: UInt64 = 0
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _selector: String = String()
     var _files: UInt64? = nil
@@ -5977,6 +6033,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       _damaged = source._damaged
       _poorPages = source._poorPages
       _accuracy = source._accuracy
+      _otherLanguagePages = source._otherLanguagePages
       _completeness = source._completeness
       _selector = source._selector
       _files = source._files
@@ -6013,6 +6070,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         case 23: try { try decoder.decodeSingularUInt64Field(value: &_storage._damaged) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 42: try { try decoder.decodeSingularDoubleField(value: &_storage._accuracy) }()
+        case 43: try { try decoder.decodeSingularUInt64Field(value: &_storage._otherLanguagePages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 51: try { try decoder.decodeSingularStringField(value: &_storage._selector) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
@@ -6069,6 +6127,9 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._accuracy {
         try visitor.visitSingularDoubleField(value: v, fieldNumber: 42)
       } }()
+      if _storage._otherLanguagePages != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._otherLanguagePages, fieldNumber: 43)
+      }
       try { if let v = _storage._completeness {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -6106,6 +6167,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._damaged != rhs_storage._damaged {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._accuracy != rhs_storage._accuracy {return false}
+        if _storage._otherLanguagePages != rhs_storage._otherLanguagePages {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._selector != rhs_storage._selector {return false}
         if _storage._files != rhs_storage._files {return false}
@@ -6122,7 +6184,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0\u{4}\u{14}model_digests\0\u{4}\u{9}address_lacks_only_datagrams\0\u{3}pages_per_second\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0\u{4}\u{14}model_digests\0\u{4}\u{9}address_lacks_only_datagrams\0\u{3}pages_per_second\0\u{3}knows_auto\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -6194,6 +6256,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _health: Ocr_V1_HealthStatus? = nil
     var _modelDigests: Dictionary<String,String> = [:]
     var _pagesPerSecond: Double? = nil
+    var _knowsAuto: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6273,6 +6336,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _health = source._health
       _modelDigests = source._modelDigests
       _pagesPerSecond = source._pagesPerSecond
+      _knowsAuto = source._knowsAuto
     }
   }
 
@@ -6360,6 +6424,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 260: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._modelDigests) }()
         case 269: try { try decoder.decodeSingularBoolField(value: &_storage._addressLacksOnlyDatagrams) }()
         case 270: try { try decoder.decodeSingularDoubleField(value: &_storage._pagesPerSecond) }()
+        case 271: try { try decoder.decodeSingularBoolField(value: &_storage._knowsAuto) }()
         default: break
         }
       }
@@ -6579,6 +6644,9 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._pagesPerSecond {
         try visitor.visitSingularDoubleField(value: v, fieldNumber: 270)
       } }()
+      if _storage._knowsAuto != false {
+        try visitor.visitSingularBoolField(value: _storage._knowsAuto, fieldNumber: 271)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6657,6 +6725,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._health != rhs_storage._health {return false}
         if _storage._modelDigests != rhs_storage._modelDigests {return false}
         if _storage._pagesPerSecond != rhs_storage._pagesPerSecond {return false}
+        if _storage._knowsAuto != rhs_storage._knowsAuto {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7020,108 +7089,181 @@ nonisolated extension Ocr_V1_SubmitEnd: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRecipe"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0\u{1}include\0\u{1}exclude\0\u{3}file_group\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0\u{1}include\0\u{1}exclude\0\u{3}file_group\0\u{3}names_quality\0")
+
+  fileprivate class _StorageClass {
+    var _sources: [Data] = []
+    var _manifest: Data? = nil
+    var _languageRules: [Data] = []
+    var _readsInput: Bool = false
+    var _nullSeparated: Bool = false
+    var _omitsSources: Bool = false
+    var _live: Bool = false
+    var _language: String = String()
+    var _priority: Int32 = 0
+    var _origin: Data = Data()
+    var _folders: [Ocr_V1_FolderMessage] = []
+    var _endedNanoseconds: Int64 = 0
+    var _unspecified: Bool = false
+    var _include: [Data] = []
+    var _exclude: [Data] = []
+    var _fileGroup: String = String()
+    var _namesQuality: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _sources = source._sources
+      _manifest = source._manifest
+      _languageRules = source._languageRules
+      _readsInput = source._readsInput
+      _nullSeparated = source._nullSeparated
+      _omitsSources = source._omitsSources
+      _live = source._live
+      _language = source._language
+      _priority = source._priority
+      _origin = source._origin
+      _folders = source._folders
+      _endedNanoseconds = source._endedNanoseconds
+      _unspecified = source._unspecified
+      _include = source._include
+      _exclude = source._exclude
+      _fileGroup = source._fileGroup
+      _namesQuality = source._namesQuality
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self._manifest) }()
-      case 3: try { try decoder.decodeRepeatedBytesField(value: &self.languageRules) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.readsInput) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.nullSeparated) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.omitsSources) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.live) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.language) }()
-      case 11: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
-      case 12: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
-      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.folders) }()
-      case 14: try { try decoder.decodeSingularInt64Field(value: &self.endedNanoseconds) }()
-      case 15: try { try decoder.decodeSingularBoolField(value: &self.unspecified) }()
-      case 16: try { try decoder.decodeRepeatedBytesField(value: &self.include) }()
-      case 17: try { try decoder.decodeRepeatedBytesField(value: &self.exclude) }()
-      case 18: try { try decoder.decodeSingularStringField(value: &self.fileGroup) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._manifest) }()
+        case 3: try { try decoder.decodeRepeatedBytesField(value: &_storage._languageRules) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._readsInput) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._nullSeparated) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._omitsSources) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._live) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._language) }()
+        case 11: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
+        case 12: try { try decoder.decodeSingularBytesField(value: &_storage._origin) }()
+        case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._folders) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._endedNanoseconds) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._unspecified) }()
+        case 16: try { try decoder.decodeRepeatedBytesField(value: &_storage._include) }()
+        case 17: try { try decoder.decodeRepeatedBytesField(value: &_storage._exclude) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._fileGroup) }()
+        case 19: try { try decoder.decodeSingularBoolField(value: &_storage._namesQuality) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.sources.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 1)
-    }
-    try { if let v = self._manifest {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
-    } }()
-    if !self.languageRules.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.languageRules, fieldNumber: 3)
-    }
-    if self.readsInput != false {
-      try visitor.visitSingularBoolField(value: self.readsInput, fieldNumber: 4)
-    }
-    if self.nullSeparated != false {
-      try visitor.visitSingularBoolField(value: self.nullSeparated, fieldNumber: 5)
-    }
-    if self.omitsSources != false {
-      try visitor.visitSingularBoolField(value: self.omitsSources, fieldNumber: 6)
-    }
-    if self.live != false {
-      try visitor.visitSingularBoolField(value: self.live, fieldNumber: 7)
-    }
-    if !self.language.isEmpty {
-      try visitor.visitSingularStringField(value: self.language, fieldNumber: 10)
-    }
-    if self.priority != 0 {
-      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 11)
-    }
-    if !self.origin.isEmpty {
-      try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 12)
-    }
-    if !self.folders.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.folders, fieldNumber: 13)
-    }
-    if self.endedNanoseconds != 0 {
-      try visitor.visitSingularInt64Field(value: self.endedNanoseconds, fieldNumber: 14)
-    }
-    if self.unspecified != false {
-      try visitor.visitSingularBoolField(value: self.unspecified, fieldNumber: 15)
-    }
-    if !self.include.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.include, fieldNumber: 16)
-    }
-    if !self.exclude.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.exclude, fieldNumber: 17)
-    }
-    if !self.fileGroup.isEmpty {
-      try visitor.visitSingularStringField(value: self.fileGroup, fieldNumber: 18)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._sources.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._sources, fieldNumber: 1)
+      }
+      try { if let v = _storage._manifest {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._languageRules.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._languageRules, fieldNumber: 3)
+      }
+      if _storage._readsInput != false {
+        try visitor.visitSingularBoolField(value: _storage._readsInput, fieldNumber: 4)
+      }
+      if _storage._nullSeparated != false {
+        try visitor.visitSingularBoolField(value: _storage._nullSeparated, fieldNumber: 5)
+      }
+      if _storage._omitsSources != false {
+        try visitor.visitSingularBoolField(value: _storage._omitsSources, fieldNumber: 6)
+      }
+      if _storage._live != false {
+        try visitor.visitSingularBoolField(value: _storage._live, fieldNumber: 7)
+      }
+      if !_storage._language.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._language, fieldNumber: 10)
+      }
+      if _storage._priority != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._priority, fieldNumber: 11)
+      }
+      if !_storage._origin.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._origin, fieldNumber: 12)
+      }
+      if !_storage._folders.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._folders, fieldNumber: 13)
+      }
+      if _storage._endedNanoseconds != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._endedNanoseconds, fieldNumber: 14)
+      }
+      if _storage._unspecified != false {
+        try visitor.visitSingularBoolField(value: _storage._unspecified, fieldNumber: 15)
+      }
+      if !_storage._include.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._include, fieldNumber: 16)
+      }
+      if !_storage._exclude.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._exclude, fieldNumber: 17)
+      }
+      if !_storage._fileGroup.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._fileGroup, fieldNumber: 18)
+      }
+      if _storage._namesQuality != false {
+        try visitor.visitSingularBoolField(value: _storage._namesQuality, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmitRecipe, rhs: Ocr_V1_SubmitRecipe) -> Bool {
-    if lhs.sources != rhs.sources {return false}
-    if lhs._manifest != rhs._manifest {return false}
-    if lhs.languageRules != rhs.languageRules {return false}
-    if lhs.readsInput != rhs.readsInput {return false}
-    if lhs.nullSeparated != rhs.nullSeparated {return false}
-    if lhs.omitsSources != rhs.omitsSources {return false}
-    if lhs.live != rhs.live {return false}
-    if lhs.language != rhs.language {return false}
-    if lhs.priority != rhs.priority {return false}
-    if lhs.origin != rhs.origin {return false}
-    if lhs.folders != rhs.folders {return false}
-    if lhs.endedNanoseconds != rhs.endedNanoseconds {return false}
-    if lhs.unspecified != rhs.unspecified {return false}
-    if lhs.include != rhs.include {return false}
-    if lhs.exclude != rhs.exclude {return false}
-    if lhs.fileGroup != rhs.fileGroup {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._sources != rhs_storage._sources {return false}
+        if _storage._manifest != rhs_storage._manifest {return false}
+        if _storage._languageRules != rhs_storage._languageRules {return false}
+        if _storage._readsInput != rhs_storage._readsInput {return false}
+        if _storage._nullSeparated != rhs_storage._nullSeparated {return false}
+        if _storage._omitsSources != rhs_storage._omitsSources {return false}
+        if _storage._live != rhs_storage._live {return false}
+        if _storage._language != rhs_storage._language {return false}
+        if _storage._priority != rhs_storage._priority {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._folders != rhs_storage._folders {return false}
+        if _storage._endedNanoseconds != rhs_storage._endedNanoseconds {return false}
+        if _storage._unspecified != rhs_storage._unspecified {return false}
+        if _storage._include != rhs_storage._include {return false}
+        if _storage._exclude != rhs_storage._exclude {return false}
+        if _storage._fileGroup != rhs_storage._fileGroup {return false}
+        if _storage._namesQuality != rhs_storage._namesQuality {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7435,137 +7577,81 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
   package static let protoMessageName: String = _protobuf_package + ".SubmitHeader"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0\u{4}\u{f}exact_options\0\u{1}sender\0")
 
-  fileprivate class _StorageClass {
-    var _batch: String = String()
-    var _language: String = String()
-    var _ruleLanguages: [String] = []
-    var _profile: Ocr_V1_ProfileMessage? = nil
-    var _priority: Int32 = 0
-    var _dryRun: Bool = false
-    var _sink: String = String()
-    var _sources: [Data] = []
-    var _recipe: Ocr_V1_SubmitRecipe? = nil
-    var _exactOptions: Bool = false
-    var _sender: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _batch = source._batch
-      _language = source._language
-      _ruleLanguages = source._ruleLanguages
-      _profile = source._profile
-      _priority = source._priority
-      _dryRun = source._dryRun
-      _sink = source._sink
-      _sources = source._sources
-      _recipe = source._recipe
-      _exactOptions = source._exactOptions
-      _sender = source._sender
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._batch) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._language) }()
-        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._ruleLanguages) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._profile) }()
-        case 5: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
-        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
-        case 7: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
-        case 8: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
-        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._recipe) }()
-        case 45: try { try decoder.decodeSingularBoolField(value: &_storage._exactOptions) }()
-        case 46: try { try decoder.decodeSingularStringField(value: &_storage._sender) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.batch) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.language) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.ruleLanguages) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._profile) }()
+      case 5: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.sink) }()
+      case 8: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
+      case 30: try { try decoder.decodeSingularMessageField(value: &self._recipe) }()
+      case 45: try { try decoder.decodeSingularBoolField(value: &self.exactOptions) }()
+      case 46: try { try decoder.decodeSingularStringField(value: &self.sender) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._batch.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._batch, fieldNumber: 1)
-      }
-      if !_storage._language.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._language, fieldNumber: 2)
-      }
-      if !_storage._ruleLanguages.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._ruleLanguages, fieldNumber: 3)
-      }
-      try { if let v = _storage._profile {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if _storage._priority != 0 {
-        try visitor.visitSingularSInt32Field(value: _storage._priority, fieldNumber: 5)
-      }
-      if _storage._dryRun != false {
-        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 6)
-      }
-      if !_storage._sink.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._sink, fieldNumber: 7)
-      }
-      if !_storage._sources.isEmpty {
-        try visitor.visitRepeatedBytesField(value: _storage._sources, fieldNumber: 8)
-      }
-      try { if let v = _storage._recipe {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
-      } }()
-      if _storage._exactOptions != false {
-        try visitor.visitSingularBoolField(value: _storage._exactOptions, fieldNumber: 45)
-      }
-      if !_storage._sender.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._sender, fieldNumber: 46)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.batch.isEmpty {
+      try visitor.visitSingularStringField(value: self.batch, fieldNumber: 1)
+    }
+    if !self.language.isEmpty {
+      try visitor.visitSingularStringField(value: self.language, fieldNumber: 2)
+    }
+    if !self.ruleLanguages.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.ruleLanguages, fieldNumber: 3)
+    }
+    try { if let v = self._profile {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.priority != 0 {
+      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 5)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 6)
+    }
+    if !self.sink.isEmpty {
+      try visitor.visitSingularStringField(value: self.sink, fieldNumber: 7)
+    }
+    if !self.sources.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 8)
+    }
+    try { if let v = self._recipe {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+    } }()
+    if self.exactOptions != false {
+      try visitor.visitSingularBoolField(value: self.exactOptions, fieldNumber: 45)
+    }
+    if !self.sender.isEmpty {
+      try visitor.visitSingularStringField(value: self.sender, fieldNumber: 46)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmitHeader, rhs: Ocr_V1_SubmitHeader) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._batch != rhs_storage._batch {return false}
-        if _storage._language != rhs_storage._language {return false}
-        if _storage._ruleLanguages != rhs_storage._ruleLanguages {return false}
-        if _storage._profile != rhs_storage._profile {return false}
-        if _storage._priority != rhs_storage._priority {return false}
-        if _storage._dryRun != rhs_storage._dryRun {return false}
-        if _storage._sink != rhs_storage._sink {return false}
-        if _storage._sources != rhs_storage._sources {return false}
-        if _storage._recipe != rhs_storage._recipe {return false}
-        if _storage._exactOptions != rhs_storage._exactOptions {return false}
-        if _storage._sender != rhs_storage._sender {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.batch != rhs.batch {return false}
+    if lhs.language != rhs.language {return false}
+    if lhs.ruleLanguages != rhs.ruleLanguages {return false}
+    if lhs._profile != rhs._profile {return false}
+    if lhs.priority != rhs.priority {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.sink != rhs.sink {return false}
+    if lhs.sources != rhs.sources {return false}
+    if lhs._recipe != rhs._recipe {return false}
+    if lhs.exactOptions != rhs.exactOptions {return false}
+    if lhs.sender != rhs.sender {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7697,7 +7783,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0\u{3}other_language_count\0\u{4}\u{e}records_submissions\0\u{3}lists_prefixes\0\u{1}listing\0\u{1}unfinished\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0\u{3}other_language_count\0\u{4}\u{e}records_submissions\0\u{3}lists_prefixes\0\u{1}listing\0\u{1}unfinished\0\u{1}note\0")
 
   fileprivate class _StorageClass {
     var _chunk: UInt64 = 0
@@ -7715,6 +7801,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
     var _unanswered: UInt64 = 0
     var _sunkCount: UInt64 = 0
     var _otherLanguageCount: UInt64 = 0
+    var _note: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7740,6 +7827,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
       _unanswered = source._unanswered
       _sunkCount = source._sunkCount
       _otherLanguageCount = source._otherLanguageCount
+      _note = source._note
     }
   }
 
@@ -7773,6 +7861,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._listsPrefixes) }()
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._listing) }()
         case 33: try { try decoder.decodeSingularStringField(value: &_storage._unfinished) }()
+        case 34: try { try decoder.decodeSingularStringField(value: &_storage._note) }()
         default: break
         }
       }
@@ -7830,6 +7919,9 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._unfinished.isEmpty {
         try visitor.visitSingularStringField(value: _storage._unfinished, fieldNumber: 33)
       }
+      if !_storage._note.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._note, fieldNumber: 34)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7854,6 +7946,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
         if _storage._unanswered != rhs_storage._unanswered {return false}
         if _storage._sunkCount != rhs_storage._sunkCount {return false}
         if _storage._otherLanguageCount != rhs_storage._otherLanguageCount {return false}
+        if _storage._note != rhs_storage._note {return false}
         return true
       }
       if !storagesAreEqual {return false}

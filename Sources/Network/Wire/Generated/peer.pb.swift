@@ -521,6 +521,12 @@ package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
     set {_uniqueStorage()._accuracySum = newValue}
   }
 
+  /// Of the same shards, as in WorkStatus.
+  package var otherLanguagePages: UInt64 {
+    get {_storage._otherLanguagePages}
+    set {_uniqueStorage()._otherLanguagePages = newValue}
+  }
+
   package var account: Ocr_V1_AccountMessage {
     get {_storage._account ?? Ocr_V1_AccountMessage()}
     set {_uniqueStorage()._account = newValue}
@@ -2089,7 +2095,7 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{3}rated_pages\0\u{3}accuracy_sum\0\u{2}\u{8}account\0\u{1}epochs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{3}rated_pages\0\u{3}accuracy_sum\0\u{3}other_language_pages\0\u{2}\u{7}account\0\u{1}epochs\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2101,6 +2107,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
     var _poorPages: UInt64? = nil
     var _ratedPages: UInt64 = 0
     var _accuracySum: UInt64 = 0
+    var _otherLanguagePages: UInt64 = 0
     var _account: Ocr_V1_AccountMessage? = nil
     var _epochs: UInt64? = nil
 
@@ -2122,6 +2129,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       _poorPages = source._poorPages
       _ratedPages = source._ratedPages
       _accuracySum = source._accuracySum
+      _otherLanguagePages = source._otherLanguagePages
       _account = source._account
       _epochs = source._epochs
     }
@@ -2151,6 +2159,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularUInt64Field(value: &_storage._ratedPages) }()
         case 42: try { try decoder.decodeSingularUInt64Field(value: &_storage._accuracySum) }()
+        case 43: try { try decoder.decodeSingularUInt64Field(value: &_storage._otherLanguagePages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
         case 51: try { try decoder.decodeSingularUInt64Field(value: &_storage._epochs) }()
         default: break
@@ -2192,6 +2201,9 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._accuracySum != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._accuracySum, fieldNumber: 42)
       }
+      if _storage._otherLanguagePages != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._otherLanguagePages, fieldNumber: 43)
+      }
       try { if let v = _storage._account {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -2216,6 +2228,7 @@ nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._ratedPages != rhs_storage._ratedPages {return false}
         if _storage._accuracySum != rhs_storage._accuracySum {return false}
+        if _storage._otherLanguagePages != rhs_storage._otherLanguagePages {return false}
         if _storage._account != rhs_storage._account {return false}
         if _storage._epochs != rhs_storage._epochs {return false}
         return true

@@ -56,17 +56,17 @@ package final class ModelNames: Sendable {
     }
 
     private func tesseractModels(of language: String, profile: Profile) -> String? {
-        let set = profile.models
-        if LanguageSpecification.isAutomatic(language) {
+        let (set, isAutomatic) = (profile.models, LanguageSpecification.isAutomatic(language))
+        let hasDetector: Bool =
+            (isAutomatic || profile.needsDetector) && ModelDirectory.hasOrientationModel(in: workers.tessdata)
+        if isAutomatic {
             guard let directory = workers.directory(of: language, set) else { return nil }
-            return models(LanguageCandidates.names(language, in: directory), set, withDetector: true)
+            return models(LanguageCandidates.names(language, in: directory), set, withDetector: hasDetector)
         }
         if let learned = state.withLock({ $0.learned[Requirement(language: language, set: set)] }) {
-            return profile.needsDetector ? models([], set, withDetector: true).map { "\(learned),\($0)" } : learned
+            return hasDetector ? models([], set, withDetector: true).map { "\(learned),\($0)" } : learned
         }
-        return LanguageSpecification.names(in: language).flatMap {
-            models($0, set, withDetector: profile.needsDetector)
-        }
+        return LanguageSpecification.names(in: language).flatMap { models($0, set, withDetector: hasDetector) }
     }
 
     /// The detector of orientation and script is always that of the ordinary models.
@@ -84,8 +84,9 @@ package final class ModelNames: Sendable {
     func learn(_ models: String, of language: String, profile: Profile) {
         guard !LanguageSpecification.isAutomatic(language) else { return }
         // The detector and the line model are named last, and have nothing to do with the language.
-        let otherCount: Int = [profile.needsDetector, profile.needsLineModel].count { $0 }
-        let models: String = models.split(separator: ",").dropLast(otherCount).joined(separator: ",")
+        var parts: [Substring] = models.split(separator: ",").dropLast(profile.needsLineModel ? 1 : 0)
+        if profile.needsDetector, parts.last?.hasPrefix("osd:") == true { parts.removeLast() }
+        let models: String = parts.joined(separator: ",")
         state.withLock { state in
             if state.learned.count >= Self.learnedCount { state.learned = [:] }
             state.learned[Requirement(language: language, set: profile.models)] = models

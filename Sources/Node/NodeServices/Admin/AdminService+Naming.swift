@@ -1,6 +1,7 @@
 // Which batch a submission belongs to: the one that it names, the earlier one of the same sources, or a new one.
 
 import ClusterModel
+import Coordination
 import FoundationEssentials
 import Ledger
 import NodeCore
@@ -33,11 +34,8 @@ extension AdminService {
             SubmissionKeys.text(
                 of: sources.map { ($0, $0.isPath ? MountLocation.text(of: $0.bytes) ?? origin : []) })
         }
-        let earlier = live.filter { Self.isNamed($0.id.name, by: key) }.sorted {
-            ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)
-        }
-        for batch in earlier where try await agrees(batch, with: header) {
-            if try await hasRules(of: header, batch) { return (batch.id.name, batch) }
+        if let batch = try await latest(of: live.filter { Self.isNamed($0.id.name, by: key) }, fitting: header) {
+            return (batch.id.name, batch)
         }
         // A sink may still hold the results of a batch that was removed: no name is used twice.
         let taken = Set(all.map(\.id.name))
@@ -49,6 +47,26 @@ extension AdminService {
         return (taken.contains(name) ? further ?? name : name, nil)
     }
 
+    /// The options of the work that a new batch continues: that in its sink, or that of a run into the same folder whose
+    /// sources were named otherwise, as by a wildcard.
+    func continuedProfile(_ header: Ocr_V1_SubmitHeader, name: String, sink: String?) async throws -> Profile? {
+        if let sink, BatchName.complaint(about: name) == nil {
+            // `beginSink` says what is wrong with a sink that cannot be read.
+            return try? await sinks.using(sink) { try await $0.child(name).label() }?.profile
+        }
+        guard facts.isTemporary else { return nil }
+        let runs: [Batch] = try await own.batches(named: nil).filter { $0.improves == nil }
+        return try await latest(of: runs, fitting: header).flatMap { $0.profile.quality == .plain ? $0.profile : nil }
+    }
+
+    private func latest(of batches: [Batch], fitting header: Ocr_V1_SubmitHeader) async throws -> Batch? {
+        for batch in batches.sorted(by: { ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id) })
+        where try await agrees(batch, with: header) {
+            if try await hasRules(of: header, batch) { return batch }
+        }
+        return nil
+    }
+
     /// Whether a name was made from a key: "2026-11-24-3fa9c1d07b", or that with "-2".
     private static func isNamed(_ name: String, by key: String) -> Bool {
         let rest = name.dropFirst("2026-11-24-".count)
@@ -56,13 +74,16 @@ extension AdminService {
     }
 
     /// Whether a batch was submitted with these `--language-for` rules, as far as it records that. Its jobs keep their
-    /// languages, so other rules need another batch.
+    /// languages, so other rules need another batch. So does the default quality level, where the batch has named another.
     private func hasRules(of header: Ocr_V1_SubmitHeader, _ batch: Batch) async throws -> Bool {
         let rules: [Data] = header.recipe.languageRules
         guard !rules.isEmpty || header.exactOptions else { return true }
         let recipes: [Ocr_V1_SubmitRecipe] = try await changes.inventory(of: batch.id).submissions.values
             .compactMap { SubmissionCodec.recipe($0.recipe) }.filter { !$0.unspecified }
-        if header.exactOptions { return recipes.allSatisfy { $0.languageRules == rules } }
+        if header.exactOptions {
+            let isWanted: Bool = try header.profile.applied(to: facts.defaultProfile).quality == batch.profile.quality
+            return recipes.allSatisfy { $0.languageRules == rules && (isWanted || !$0.namesQuality) }
+        }
         return recipes.isEmpty || recipes.contains { $0.languageRules == rules }
     }
 

@@ -47,6 +47,8 @@ package struct RedoParameters: Hashable, Sendable {
     func profile(of first: Batch) -> Profile {
         var profile = first.profile
         profile.reader = nil
+        // The recorded languages are those of the first pass's set of models.
+        if options["models"] != nil { profile.autoModels.removeAll { $0 != Profile.lineModel } }
         return (try? profile.applying(options)) ?? profile
     }
 

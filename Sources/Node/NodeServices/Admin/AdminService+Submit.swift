@@ -115,6 +115,7 @@ extension AdminService {
                 progress.copies = 1
                 progress.wantedCopies = 1
                 progress.recordsSubmissions = true
+                if !header.dryRun { progress.note = try await admissions.upgradeNote(for: header, in: batch) }
                 progress.listsPrefixes = await call.intake?.listing != nil
                 try await call.answers.send(SubmissionAnswer(told: progress))
             case .chunk(let chunk):
@@ -184,15 +185,17 @@ extension AdminService {
         let naming = try await naming(header)
         let existing = naming.existing
         let sink = try sinks.sink(header, existing)
-        var profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
-        var earlier: Profile? = existing?.profile
-        // `beginSink` says what is wrong with a sink that cannot be read.
-        if existing == nil, profile.quality == .auto, let sink, BatchName.complaint(about: naming.name) == nil,
-            let label = try? await sinks.using(sink, { try await $0.child(naming.name).label() })
-        {
-            earlier = label.profile
-            profile = try header.profile.applied(to: facts.defaultProfile(continuing: label.profile))
+        var profile: Profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
+        // Set for a batch that begins new work at quality auto.
+        var survey: ClusterSurvey?
+        if existing == nil, profile.quality == .auto {
+            if let earlier = try await continuedProfile(header, name: naming.name, sink: sink) {
+                profile = try header.profile.applied(to: facts.defaultProfile(continuing: earlier))
+            } else if !header.dryRun {
+                survey = try await questions.survey()
+            }
         }
+        if !header.profile.namesQuality, survey?.nodesWithoutAuto.isEmpty == false { profile.quality = .plain }
         try await admissions.requireModels(for: profile)
         try requireVariables(of: profile)
         let wanted =
@@ -209,9 +212,7 @@ extension AdminService {
         }
         let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
         let name = naming.name
-        if earlier == nil, !header.dryRun {
-            profile.autoModels = try await admissions.autoModels(for: profile, language: language)
-        }
+        if let survey { profile.autoModels = admissions.autoModels(for: profile, language: language, survey) }
         // Of a batch that is there its node may be away now.
         if let reader = profile.reader, existing?.profile.reader != reader {
             try await require(reader: reader, language: language)

@@ -60,6 +60,7 @@ extension NodeAnswers {
                 let tally = rated.pages[entry.batch.id] ?? PageTally()
                 batch.poorPages = UInt64(tally.lowConfidenceCount)
                 (batch.ratedPages, batch.accuracySum) = (UInt64(tally.ratedCount), UInt64(tally.accuracySum))
+                batch.otherLanguagePages = UInt64(tally.otherLanguageCount)
                 // The index follows the ledger: at rest it must cover exactly the done jobs, and in motion be up to date.
                 if tally.resultCount == entry.counts.done || (rated.isComplete && entry.counts.pending > 0) {
                     batch.counts.pages = UInt64(tally.pageCount)
@@ -113,7 +114,7 @@ extension NodeAnswers {
         node.id = facts.id.description
         node.name = facts.name
         node.address = cluster.value?.endpoint.description ?? "unix:\(facts.dataDirectory)/node.sock"
-        node.version = NodeFacts.version
+        (node.version, node.knowsAuto) = (NodeFacts.version, true)
         node.state = snapshot.isStopping || snapshot.drain != nil ? "draining" : "alive"
         node.boot = facts.boot.rawValue
         node.incarnation = 0

@@ -74,11 +74,11 @@ extension ClusterQuestions {
         work.deferred = reports.reduce(0) { $0 + $1.work.deferred }
         work.unreachable = survey.unreachable
         // The low-confidence pages of a second pass are counted with its first pass.
-        let lowConfidenceCounts = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
+        let firsts: [BatchID] = batches.filter { $0.improves == nil }.map(\.id)
+        let lowConfidenceCounts: [Int] = firsts.compactMap { survey.lowConfidencePages[$0] }
         if !lowConfidenceCounts.isEmpty || batches.isEmpty { work.poorPages = UInt64(lowConfidenceCounts.reduce(0, +)) }
-        if let accuracy = survey.accuracy(of: batches.filter { $0.improves == nil }.map(\.id)) {
-            work.accuracy = accuracy
-        }
+        if let accuracy = survey.accuracy(of: firsts) { work.accuracy = accuracy }
+        work.otherLanguagePages = firsts.compactMap { survey.otherLanguagePages[$0] }.reduce(0, &+)
         work.poorPagesComplete = survey.hasLowConfidenceCounts
         if let rate = survey.jobsPerSecond { work.jobsPerSecond = rate }
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))
@@ -157,6 +157,7 @@ extension ClusterQuestions {
         status.damaged = UInt64(survey.damaged[id] ?? 0)
         if let lowConfidence = survey.lowConfidencePages[id] { status.poorPages = UInt64(lowConfidence) }
         if let accuracy = survey.accuracy(of: [id]) { status.accuracy = accuracy }
+        status.otherLanguagePages = survey.otherLanguagePages[id] ?? 0
         if let files = survey.files[id, default: ReportedSum()].value { status.files = files }
         if let pages = survey.pages[id, default: ReportedSum()].value { status.pages = pages }
         return status

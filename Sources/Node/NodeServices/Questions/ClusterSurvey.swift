@@ -36,6 +36,8 @@ package struct ClusterSurvey: Sendable {
     package var lowConfidencePages: [BatchID: Int] = [:]
     /// The same of the pages that have an estimated accuracy: their number, and the sum of those, each 0...100.
     var accuracies: [BatchID: (count: Double, sum: Double)] = [:]
+    /// The same of the pages that seem to be in another language.
+    var otherLanguagePages: [BatchID: UInt64] = [:]
     /// The sum of the epochs of the chosen shards' jobs by batch. It rises whenever a job runs again.
     var epochs: [BatchID: ReportedSum] = [:]
     /// Files and pages of the chosen shards by batch.
@@ -160,6 +162,7 @@ package struct ClusterSurvey: Sendable {
             if report.hasPoorPages { lowConfidencePages[id, default: 0] += Int(clamping: report.poorPages) }
             accuracies[id, default: (0, 0)].count += Double(report.ratedPages)
             accuracies[id, default: (0, 0)].sum += Double(report.accuracySum) / 1_000
+            otherLanguagePages[id, default: 0] &+= report.otherLanguagePages
             guard !countsOnly else { continue }
             running[id, default: 0] += Int(clamping: report.counts.running)
             owed[id, default: 0] += Int(clamping: report.owed)

@@ -9,7 +9,7 @@ import Wire
 extension NodeFacts {
     /// The language of a submission that names none.
     package func defaultLanguage(for profile: Profile) -> String {
-        profile.quality == .auto && detectsLanguage ? LanguageSpecification.automatic : defaultLanguage
+        !defaultLanguage.isEmpty ? defaultLanguage : profile.quality == .auto ? LanguageSpecification.automatic : "eng"
     }
 
     /// The options of a submission that names none, if it may continue work that was begun with `earlier`. Neither a
@@ -27,19 +27,31 @@ extension SinkLabel {
     var profile: Profile { Profile(pairs: (options ?? [:]).map(OptionPair.init)) ?? .standard }
 }
 
+extension ClusterSurvey {
+    /// The names of the members that would leave every job of `Profile.Quality.auto` to the others.
+    var nodesWithoutAuto: [String] { nodes.values.filter { !$0.node.knowsAuto }.map(\.node.name).sorted() }
+}
+
 extension Admissions {
     /// The models that a new batch records: those that all nodes have, so that each can do its jobs.
-    func autoModels(for profile: Profile, language: String) async throws -> [String] {
+    func autoModels(for profile: Profile, language: String, _ survey: ClusterSurvey) -> [String] {
         guard profile.quality == .auto else { return [] }
-        let nodes: [Ocr_V1_NodeStatus] = try await questions.survey().nodes.values.map(\.node).filter {
-            !$0.languages.isEmpty
-        }
+        let nodes: [Ocr_V1_NodeStatus] = survey.nodes.values.map(\.node).filter { !$0.languages.isEmpty }
         let hasLineModel: Bool = !nodes.isEmpty && nodes.allSatisfy { NodeStatus($0).hasLineModel }
-        let languages: [String] = (language == LanguageSpecification.automatic ? own.languages.installed() : []).filter
-        { name in
+        let installed: [String] = language == LanguageSpecification.automatic ? own.languages.installed() : []
+        let languages: [String] = installed.filter { name in
             AdaptedModel(name) == nil && nodes.allSatisfy { $0.languages.contains(name) }
                 && own.languages.complaint(about: name, models: profile.models) == nil
         }
         return languages + (hasLineModel ? [Profile.lineModel] : [])
+    }
+
+    /// Tells a submission that it has not got the default quality level because of an upgrade; empty otherwise.
+    func upgradeNote(for header: Ocr_V1_SubmitHeader, in batch: Batch) async throws -> String {
+        guard !header.profile.namesQuality, facts.defaultProfile.quality == .auto, batch.profile.quality == .plain,
+            let older = try await questions.survey().nodesWithoutAuto.first
+        else { return "" }
+        return
+            "the batch is read at --quality plain; the default is auto once every node is upgraded, including \(older)"
     }
 }

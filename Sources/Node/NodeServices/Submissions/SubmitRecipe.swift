@@ -16,7 +16,7 @@ extension Ocr_V1_SubmitRecipe {
     init(_ header: Ocr_V1_SubmitHeader, language: String, origin: NodeID) {
         self = header.recipe
         self.language = language
-        priority = header.priority
+        (priority, namesQuality) = (header.priority, header.profile.namesQuality)
         self.origin = Data(origin.bits.bytes)
     }
 

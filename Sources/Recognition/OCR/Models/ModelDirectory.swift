@@ -101,10 +101,7 @@ package enum ModelDirectory {
     /// missing as a whole.
     package static func missing(specification: String, in directory: String) -> [String] {
         guard let names = LanguageSpecification.names(in: specification) else { return [specification] }
-        // What finds a language out is a model, too.
-        return names.map { $0 == LanguageSpecification.automatic ? "osd" : $0 }.filter {
-            access(path(of: $0, in: directory), R_OK) != 0
-        }
+        return names.filter { $0 != LanguageSpecification.automatic && access(path(of: $0, in: directory), R_OK) != 0 }
     }
 
     /// Whether orientation and script can be detected (page segmentation modes 1 and 12 do that, too).
