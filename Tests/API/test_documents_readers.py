@@ -203,6 +203,24 @@ class ReaderTest(unittest.TestCase):
         stored = node.call("GET", f"/v1/jobs/{job}/document", params={"format": "pdf"}).content
         self.assertCountEqual(tool("pdftotext", "-", "-", given=stored).decode().split(), self.answer.split())
 
+    def test_a_text_that_nothing_confirms_stays_in_the_review(self) -> None:
+        self.answer = "Dear Sir, the parcel has arrived."
+        node = Node(self.folder / "node", self.addCleanup, self.endpoint)
+        # Tesseract is certain of no word when it reads English as Hebrew.
+        node.run("submit", DOUBTFUL, "--batch", "b", "--reader", "r", "--language", "heb")
+        node.run("wait", "--batch", "b")
+        listed = node.run("jobs", "--below-accuracy", "90")
+        self.assertIn("unchecked text of a fallback engine; compare it with the scan", listed)
+        job = json.loads(node.run("export", "--batch", "b"))["job"]
+        markdown = node.call("GET", f"/v1/jobs/{job}/document", params={"format": "markdown"}).text
+        self.assertRegex(markdown, "(?s)nothing confirms.*the parcel has arrived")
+
+    def test_an_engine_is_told_the_language_that_was_detected(self) -> None:
+        node = Node(self.folder / "node", self.addCleanup, self.endpoint)
+        node.run("submit", DOUBTFUL, "--batch", "b", "--reader", "r", "--language", "auto+eng")
+        node.run("wait", "--batch", "b")
+        self.assertIn("(language: eng)", parts(self.requests[0])["text"])
+
     def test_a_file_that_is_no_image_is_named_and_not_sent(self) -> None:
         (self.folder / "notes.png").write_text("no image")
         for name in ("notes.png", "missing.png"):

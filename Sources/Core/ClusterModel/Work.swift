@@ -36,10 +36,14 @@ package enum WorkOutcome: Hashable, Sendable {
     /// The job was given back un-started or interrupted by a stop: no attempt's fault.
     case returned
 
-    package var isResult: Bool {
+    package var isResult: Bool { recognition != nil }
+
+    /// Its result, with the file's number of pages if that is a first part.
+    package var recognition: (result: StoredResult, pageCount: Int?)? {
         switch self {
-        case .recognised, .recognisedFirstPart: true
-        case .failed, .returned: false
+        case .recognised(let result): (result, nil)
+        case .recognisedFirstPart(let result, let pageCount): (result, pageCount)
+        case .failed, .returned: nil
         }
     }
 }

@@ -17,15 +17,8 @@ extension Coordinator {
     mutating func holdForFallback(
         _ slot: SlotIndex, _ assignment: Assignment, _ outcome: WorkOutcome, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
-        let result: StoredResult
-        var pages = assignment.specification.pages
-        switch outcome {
-        case .recognised(let whole): result = whole
-        case .recognisedFirstPart(let first, let pageCount):
-            result = first
-            pages = PageSplit.firstPart(pageCount: pageCount)
-        case .failed, .returned: return false
-        }
+        guard let (result, pageCount) = outcome.recognition else { return false }
+        let pages: PageRange = pageCount.map(PageSplit.firstPart) ?? assignment.specification.pages
         guard !configuration.isReadOnly, let batch = try step.ledger.batch(assignment.specification.batch),
             !batch.isRemoved, batch.improves == nil, let reader = batch.profile.reader,
             configuration.needsFallback(result, assignment.specification.language, reader),

@@ -119,10 +119,8 @@ package struct RecognitionWorker: WorkerRecogniser {
         guard var result = try? ResultCodec.decode(request.revisedResult) else {
             throw Failure(.workerProtocol, "the result of the fallback engine is malformed")
         }
-        if result.fallbackPageCount > 0 {
-            try result.rewritePDF(
-                from: image, firstPage: request.pages.firstPage, limits: RecognitionLimits(request.limits))
-        }
+        try result.rewritePDF(
+            from: image, firstPage: request.pages.firstPage, limits: RecognitionLimits(request.limits))
         return try stored(result)
     }
 

@@ -100,13 +100,12 @@ extension Slot {
         _ first: WorkOutcome, of assignment: Assignment, _ given: WorkerRequest, image: CInt, on worker: WorkerChild
     ) -> Answer {
         let whole = callbacks.complete(assignment, first)
-        guard assignment.profile.outputs.contains(.pdf), whole != first else { return .answered(whole) }
-        var (request, pageCount): (WorkerRequest, Int?) = (given, nil)
-        switch whole {
-        case .recognised(let result): request.revisedResult = result.body
-        case .recognisedFirstPart(let result, let count): (request.revisedResult, pageCount) = (result.body, count)
-        case .failed, .returned: return .answered(whole)
-        }
+        // The digest covers the text of the pages, and not the readings that were rejected.
+        guard assignment.profile.outputs.contains(.pdf), let (revised, pageCount) = whole.recognition,
+            revised.digest != first.recognition?.result.digest
+        else { return .answered(whole) }
+        var request: WorkerRequest = given
+        request.revisedResult = revised.body
         // A worker that is gone shows as its end.
         _ = worker.send(
             .job(request), descriptor: image, by: MonotonicClock.deadline(after: configuration.hardDeadline))

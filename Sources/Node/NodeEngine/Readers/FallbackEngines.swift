@@ -101,15 +101,9 @@ package final class FallbackEngines: Sendable {
     /// - Returns: the result with both texts; a failure where the reader can read no page now; `returned` when it was cancelled.
     package func complete(_ assignment: Assignment, _ outcome: WorkOutcome) -> WorkOutcome {
         defer { try? FileManager.default.removeItem(at: picture(of: 0, assignment).deletingLastPathComponent()) }
-        let (stored, pageCount): (StoredResult, Int?)
-        switch outcome {
-        case .recognised(let whole): (stored, pageCount) = (whole, nil)
-        case .recognisedFirstPart(let first, let count): (stored, pageCount) = (first, count)
-        case .failed, .returned: return outcome
-        }
-        guard let name = assignment.profile.reader, var result = try? ResultCodec.decode(stored.body) else {
-            return outcome
-        }
+        guard let (stored, pageCount) = outcome.recognition, let name = assignment.profile.reader,
+            var result = try? ResultCodec.decode(stored.body)
+        else { return outcome }
         let cancellation = SourceCancellation()
         guard begin(assignment, cancellation) else { return .returned }
         defer { state.withLock { $0.running[JobAttempt(assignment)] = nil } }
@@ -118,7 +112,8 @@ package final class FallbackEngines: Sendable {
             result.pages[index].notes.fallbackRequest = nil
             let number = assignment.specification.pages.firstPage + index
             let page = ReaderPage(
-                path: picture(of: number, assignment).path, language: assignment.specification.language,
+                path: picture(of: number, assignment).path,
+                language: result.pages[index].findings?.language ?? assignment.specification.language,
                 dpi: result.pages[index].dpi, job: "\(assignment.key)-\(assignment.epoch)",
                 owner: "\(assignment.key)-\(number)")
             do throws(ReaderFailure) {

@@ -52,11 +52,17 @@ extension JobResult {
         throws(Failure)
     {
         let layers = pages.compactMap { $0.stored?.textLayer }
-        guard let index = outputs.firstIndex(where: { $0.kind == .pdf }), layers.count == pages.count else { return }
+        guard let index = outputs.firstIndex(where: { $0.kind == .pdf }) else { return }
+        guard layers.count == pages.count else {
+            return pages[0].notes.add(remark: "the PDF lacks the fallback engine's text: a page has too many words")
+        }
         let byteLimit = OutputCollector.pdfByteLimit(beside: outputs.filter { $0.kind != .pdf }.map(\.bytes))
-        outputs[index].bytes = try SearchablePDF.selfContained(
+        let (bytes, remarks) = try SearchablePDF.selfContained(
             file, pages: firstPage...firstPage + pages.count - 1, layers, index: nil, limits: limits,
-            byteLimit: byteLimit
-        ).bytes
+            byteLimit: byteLimit)
+        outputs[index].bytes = bytes
+        for remark in remarks where pages[0].notes.remark?.contains(remark) != true {
+            pages[0].notes.add(remark: remark)
+        }
     }
 }
