@@ -235,11 +235,7 @@ package final class Recogniser {
             _ = try OrientationDetector(tessdata: directory)
             soundDetectors.insert(directory)
         }
-        if /*REQ*/
-        (profile.rotatesPages || profile.quality == .better || profile.quality == .best)
-            || profile.quality != .auto && LanguageSpecification.isAutomatic(language),
-            !ModelDirectory.hasOrientationModel(in: tessdata)
-        {
+        if profile.requiresDetector, !ModelDirectory.hasOrientationModel(in: tessdata) {
             throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
         }
     }

@@ -303,10 +303,10 @@ struct Doctor {
         }
         wanted.rotatesPages = true
         guard let complaint = languages.complaint(about: wanted) else {
-            return DoctorFinding("orientation", .ok, "the osd model is installed: sideways pages are rotated")
+            return DoctorFinding("orientation", .ok, "the osd model is installed: scripts are detected")
         }
         return DoctorFinding(
-            "orientation", .warn, "the osd model is not installed: sideways pages are not rotated", fix: complaint.hint)
+            "orientation", .warn, "the osd model is not installed: only Latin script is detected", fix: complaint.hint)
     }
 
     /// Starts one worker and lets it say what confines it, and whose functions recognise.
