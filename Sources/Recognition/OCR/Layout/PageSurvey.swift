@@ -80,6 +80,9 @@ final class PageSurvey {
         return PageMap(a: map.a, b: map.b, c: map.c, d: map.d, x: map.x, y: map.y)
     }
 
+    /// The direction of its lines.
+    var level: PagePoint { PagePoint(x: toLevel.a, y: -toLevel.b) }
+
     /// If this survey was dewarped, moves the words that were read on it back to where the page has them.
     func restoreCurl(of page: inout Page) {
         guard let columns = removedCurl else { return }

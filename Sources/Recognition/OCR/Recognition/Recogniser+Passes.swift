@@ -111,7 +111,9 @@ extension Recogniser {
             omission = omission ?? error
         }
         var words: Page = try best.reading.model()
-        if findsLayout { words = words.arranged(by: best.survey) }
+        if findsLayout {
+            words = PageLayout.arrange(scan: words, columns: best.survey.regions, level: best.survey.level)
+        }
         best.survey.restoreCurl(of: &words)
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
@@ -171,7 +173,7 @@ extension Recogniser {
     {
         guard let regions = best.survey.regions else { return }
         let words: Page = try best.reading.model()
-        for region in regions.crossed(in: words, level: words.level(in: best.survey)) {
+        for region in regions.crossed(in: words, level: best.survey.level) {
             guard let body = regions.bodies[region] else { continue }
             let column = ocr_column(
                 region: Int32(region),
@@ -261,8 +263,6 @@ extension Recogniser {
         let reading: PageReading = try read(page, pass, context)
         // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
         guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
-        // Straightening can shift the columns of a table against each other, and turn stacked letters into a rule.
-        guard try reading.model().losesNothing(of: best.reading.model()) else { return }
         (best.reading, best.pass, best.survey) = (reading, pass, survey)
     }
 

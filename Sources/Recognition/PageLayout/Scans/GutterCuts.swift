@@ -10,18 +10,10 @@ struct GutterCuts: LayoutStage {
         }
     }
 
-    /// Signs just across a gutter stay with their line.
     private func parts(of line: Line, in columns: PageRegions, _ frame: TextFrame) -> [Line] {
         let y: Double = line.middleHeight(in: frame)
-        let regions: [Int] = line.words.map { columns.region(x: frame.box($0.box).middle.x, y: y) }
-        let filled: Set<Int> = Set(zip(regions, line.words).filter { $1.isSubstantial }.map(\.0))
-        guard filled.count > 1 else { return [line] }
-        var current: Int? = regions.first(where: filled.contains)
-        let parts: [[Int]] = regions.indices.groups { _, next in
-            guard filled.contains(regions[next]), regions[next] != current else { return true }
-            current = regions[next]
-            return false
-        }
-        return parts.map { line.with($0.map { line.words[$0] }) }
+        func region(_ word: Word) -> Int { columns.region(x: frame.box(word.box).middle.x, y: y) }
+        let parts: [[Word]] = line.words.groups { region($0[0]) == region($1) }
+        return parts.count == 1 ? [line] : parts.map(line.with)
     }
 }
