@@ -49,11 +49,10 @@ import Testing
         #expect(page.arranged().lineTexts == left + right)
     }
 
-    @Test(arguments: [false, true])
-    mutating func `a register is read by rows, however it is drawn`(byColumn: Bool) {
+    @Test mutating func `a register is read by rows`() {
         let rows = (1...5).map { ["Abbott, Anne", "\($0) May 180\($0)", "Elmstead"] }
         page.draw(left, 2, 2)
-        page.draw(rows: rows, at: [2, 14, 24], 12, byColumn: byColumn)
+        page.draw(rows: rows, at: [2, 14, 24], 12)
         #expect(page.arranged().lineTexts == left + rows.map { $0.joined(separator: " ") })
     }
 
@@ -61,15 +60,6 @@ import Testing
         page.draw("for the year 1851", 6, 6.2)
         page.draw("Register of the parish of Elmstead", 2, 5)
         #expect(page.arranged().lineTexts == ["Register of the parish of Elmstead", "for the year 1851"])
-    }
-
-    @Test mutating func `the columns of an index are not taken for fields`() {
-        let columns = [
-            ["anchor, 4", "barrel, 7", "cargo, 12", "dinghy, 3"], ["ensign, 9", "ferry, 2", "jetty, 8", "keel, 5"],
-        ]
-        page.draw(columns[0], 2, 5)
-        page.draw(columns[1], 24, 5)
-        #expect(page.arranged().lineTexts == columns.flatMap(\.self))
     }
 
     @Test mutating func `line numbers that are drawn apart stay out of the sentences`() {
@@ -84,22 +74,6 @@ import Testing
         page.draw(rows: rows, at: [2, 12, 24], 5, pitch: 4.5)
         let words = rows.joined().flatMap { $0.split { " /".contains($0) } }.map(String.init)
         #expect(page.arranged().words.map(\.text) == words)
-    }
-
-    @Test(arguments: ["", " ______________________"], [0, -0.3])
-    mutating func `values that are filled in afterwards follow their labels`(blank: String, offset: Double) {
-        let fields = [("Surname:", "Brandt"), ("Father:", ""), ("Mother:", "Anna Roth"), ("Trade:", "Weaver")]
-        for (row, field) in fields.enumerated() { page.draw(field.0 + blank, 2, 5 + 2 * Double(row)) }
-        for (row, field) in fields.enumerated() { page.draw(field.1, 9, 5 + 2 * Double(row) + offset) }
-        let lines = page.arranged().lines.map { $0.words.map(\.text).filter { !$0.hasPrefix("_") } }
-        #expect(lines == fields.map { "\($0) \($1)".split(separator: " ").map(String.init) })
-    }
-
-    @Test(arguments: [-0.4, 0.3])
-    mutating func `a mark that is drawn afterwards returns to its line`(offset: Double) {
-        page.draw([left[0], "the pier   was closed", left[1]], 2, 5)
-        page.draw("7", 6.1, 6.2 + offset, size: 0.6)
-        #expect(page.arranged().paragraphTexts == [[left[0], "the pier 7 was closed", left[1]]])
     }
 
     @Test mutating func `a stamp and a watermark stay lines of their own`() {

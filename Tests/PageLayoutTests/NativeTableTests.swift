@@ -12,12 +12,10 @@ import Testing
     let lefts = [2.0, 10, 18, 26]
     var page = NativePage()
 
-    @Test(arguments: [PageLayout.Mode.structured, .rowsAndTables], [false, true])
-    mutating func `aligned columns between paragraphs are a table, with its empty cells`(
-        mode: PageLayout.Mode, byColumn: Bool
-    ) {
+    @Test(arguments: [PageLayout.Mode.structured, .rowsAndTables])
+    mutating func `aligned columns between paragraphs are a table, with its empty cells`(mode: PageLayout.Mode) {
         page.draw(NativePage.prose("above", 3), 2, 2)
-        page.draw(rows: rows, at: lefts, 7, byColumn: byColumn)
+        page.draw(rows: rows, at: lefts, 7)
         page.draw(NativePage.prose("below", 3), 2, 17)
         #expect(page.arranged(mode).tables == [rows])
         #expect(page.arranged(mode).regions.map(\.kind) == [.text, .table, .text])
@@ -85,6 +83,17 @@ import Testing
         page.grid(xs: [1, 9, 17, 25, 33, 41], ys: (0...4).map { 5.9 + 1.5 * Double($0) })
         for index in page.phrases.indices { page.phrases[index].words[0].source = source }
         #expect(page.arranged(.structured).tables == (source == .nativeText ? [rows] : []))
+    }
+
+    @Test mutating func `the rules of a form do not part the lines of its fields`() {
+        let fields = [["Name of the owner", "and of the master"], ["Port at which the", "boat is registered"]]
+        page.draw(fields[0], 2, 5)
+        page.draw(fields[1], 14, 5)
+        page.draw("Signed", 2, 8)
+        page.draw("Date", 14, 8)
+        page.grid(xs: [1, 13, 25], ys: [4, 5.3, 6.6, 8.5])
+        let arranged = page.arranged(.structured)
+        #expect(arranged.tables.isEmpty && arranged.lineTexts == fields.flatMap(\.self) + ["Signed Date"])
     }
 
     @Test mutating func `a numbered list is no table`() {

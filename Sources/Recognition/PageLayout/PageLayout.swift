@@ -37,12 +37,12 @@ package enum PageLayout {
 
     /// The order of drawing is right on most pages, so each of these changes it only where the page contradicts it.
     private static func stages(_ mode: Mode) -> [any LayoutStage] {
-        let repairs: [any LayoutStage] = [StrayFragments(), FieldsDrawnDown()]
         let lines: [any LayoutStage] = [JoinedLines(), Paragraphs(), DropCapitals()]
         return switch mode {
-        case .automatic: repairs + [Blocks(), BlockOrder()] + lines
+        case .automatic: [StrayFragments(), Blocks(), BlockOrder()] + lines
         case .structured:
-            [RuleCuts(), RuledTables()] + repairs + [AlignedTables(), Blocks(), BlockOrder(), ColumnNumbers()] + lines
+            [RuleCuts(), RuledTables(), StrayFragments(), AlignedTables(), Blocks(), BlockOrder(), ColumnNumbers()]
+                + lines
         case .rows: [RowOrder()] + lines
         case .rowsAndTables: [RuleCuts(), RuledTables(), RowOrder(), AlignedTables()] + lines
         }

@@ -61,11 +61,7 @@ extension Region {
         guard kind == .table else { return false }
         let words: [Word] = paragraphs.flatMap { $0.lines.flatMap(\.words) }
         let isRecognised: Bool = words.share { $0.source == .tesseract || $0.source == .lineModel } > Share.most
-        let rows: [[Paragraph?]] = rows
-        let filled: Double = rows.joined().share { $0 != nil }
-        // A form or a roster may have little but its keys.
-        let hasKeys: Bool = (0..<columnCount).contains { column in rows.share { $0[column] != nil } > Share.nearlyAll }
-        return isRecognised ? filled > Share.most : hasKeys || filled > Share.few
+        return rows.joined().share { $0 != nil } > (isRecognised ? Share.most : Share.few)
     }
 
     func phrases(in frame: TextFrame) -> [Phrase] { paragraphs.flatMap { $0.lines.map { Phrase($0, in: frame) } } }

@@ -16,8 +16,6 @@ struct Phrase {
         static let ascent: Double = 0.7
         /// Phrases that are compared with one in the search for its neighbour. It bounds the time for a map.
         static let candidates: Int = 100
-        /// Ems. A narrower column holds too few words for sentences.
-        static let narrowestProse: Double = 8
     }
 
     let line: Line
@@ -42,20 +40,12 @@ struct Phrase {
         box.intersection(other.box).height > min(box.height, other.box.height) / 4
     }
 
+    /// Whether another stands directly below it, as the next line of its text would.
+    func wraps(into next: Phrase) -> Bool {
+        box.intersection(next.box).width > 0 && (0..<next.size).contains(next.box.top - box.bottom)
+    }
+
     var beginsInLowerCase: Bool { line.words[0].text.unicodeScalars.first?.properties.isLowercase == true }
-
-    /// Whether it is long, and begins with a letter that is no capital.
-    var continuesSentence: Bool {
-        guard box.width >= Limits.narrowestProse * size, let first = line.words[0].text.unicodeScalars.first else {
-            return false
-        }
-        return first.properties.isAlphabetic && !first.properties.isUppercase
-    }
-
-    /// Whether lines are sentences that wrap, and so no fields of a table. In German, two thirds begin in lower case.
-    static func areRunningText(_ lines: [Phrase]) -> Bool {
-        lines.share(where: \.continuesSentence) >= Share.most
-    }
 
     /// For each phrase, the index of the nearest one in its row that begins before it.
     static func leftNeighbours(in phrases: [Phrase]) -> [Int?] {
@@ -95,22 +85,10 @@ extension [Phrase] {
     var sortedRows: [[Phrase]] {
         sorted { $0.box.bottom < $1.box.bottom }.consecutiveRows.map { $0.sorted { $0.box.left < $1.box.left } }
     }
-
-    /// Moves each phrase that has a leader behind it. A row takes the position of the member that `anchor` chooses.
-    ///
-    /// - Parameter leaders: for each phrase, nil or one of `Phrase.leftNeighbours`.
-    func following(_ leaders: [Int?], anchor: ([Int]) -> Int) -> [Phrase] {
-        guard leaders.contains(where: { $0 != nil }) else { return self }
-        var sets = DisjointSets(count: count)
-        for (index, leader) in leaders.enumerated() { sets.join(index, leader ?? index) }
-        let rows: [[Int]] = sets.groups.map { $0.sorted { self[$0].box.left < self[$1].box.left } }
-        return rows.map { (anchor($0), $0) }.sorted { $0.0 < $1.0 }.flatMap { $1.map { self[$0] } }
-    }
 }
 
 extension Word {
     var beginsWithLetter: Bool { text.unicodeScalars.first?.properties.isAlphabetic == true }
-    var hasDigit: Bool { text.unicodeScalars.contains { $0.properties.numericType != nil } }
     /// Its letters and digits.
     var characterCount: Int { text.count { $0.isLetter || $0.isNumber } }
 }

@@ -89,9 +89,7 @@ struct AlignedTables: LayoutStage {
 
     /// Whether the drawing goes on directly below its last phrase.
     private func wraps(_ upper: Tier, into lower: Tier) -> Bool {
-        let (above, below): (Phrase, Phrase) = (upper.phrases[upper.phrases.count - 1], lower.phrases[0])
-        return above.box.intersection(below.box).width > 0
-            && (0..<below.size).contains(below.box.top - above.box.bottom)
+        upper.phrases[upper.phrases.count - 1].wraps(into: lower.phrases[0])
     }
 
     private func follows(_ upper: Tier, _ lower: Tier) -> Bool {
@@ -134,7 +132,7 @@ struct AlignedTables: LayoutStage {
 
     private func isTable(_ rows: [[[Phrase]]]) -> Bool {
         let full: [[[Phrase]]] = rows.filter { $0.count { !$0.isEmpty } > 1 }
-        guard full.count >= Phrase.leastRows, full.count.share(of: rows.count) > Share.most else { return false }
+        guard full.count >= Phrase.leastRows else { return false }
         let markers: Double = full.share {
             $0[0].flatMap(\.line.words).reduce(0) { $0 + $1.characterCount } <= Limits.longestMarker
         }

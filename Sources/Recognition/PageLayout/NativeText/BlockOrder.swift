@@ -20,7 +20,7 @@ struct BlockOrder: LayoutStage {
         guard blocks.count > 1 else { return blocks }
         var parts: [[Int]] = bands(of: blocks, boxes, areTall)
         if parts.count == 1 { parts = blocks.overlapping(from: { boxes[$0].left }, to: { boxes[$0].right }) }
-        guard parts.count > 1 else { return blocks.map { boxes[$0] }.downward.map { blocks[$0] } }
+        guard parts.count > 1 else { return blocks }
         return parts.flatMap { order($0.sorted(), boxes, areTall) }
     }
 

@@ -13,7 +13,7 @@ struct Blocks: LayoutStage {
     }
 
     /// Those of each block.
-    static func ranges(in phrases: [Phrase]) -> [Range<Int>] {
+    private static func ranges(in phrases: [Phrase]) -> [Range<Int>] {
         var starts: [Int] = []
         var row: PageBox?
         for (index, phrase) in phrases.enumerated() {

@@ -6,6 +6,8 @@ struct ColumnNumbers: LayoutStage {
     private enum Limits {
         /// Lines of running text on each side of a gutter. Fewer may be a caption or a note.
         static let leastLines: Int = 5
+        /// Ems. A narrower column holds too few words for sentences.
+        static let narrowestProse: Double = 8
     }
 
     func apply(to page: Page, _ context: LayoutContext) -> Page {
@@ -16,13 +18,20 @@ struct ColumnNumbers: LayoutStage {
             return boxes[next].top >= above.bottom && !spansColumns(boxes[next], above)
         }
         let prose: [PageBox] = columns.map { $0.flatMap { phrases[$0] } }
-            .filter { $0.count >= Limits.leastLines && Phrase.areRunningText($0) }.map(\.box)
+            .filter { $0.count >= Limits.leastLines && $0.share(where: continuesSentence) >= Share.most }.map(\.box)
         guard zip(prose, prose.dropFirst()).contains(where: { $0.intersection($1).height > 0 }) else { return page }
         var numbered: Page = page
         for (number, column) in columns.enumerated() {
             for index in column { numbered.regions[index].pageColumn = number + 1 }
         }
         return numbered
+    }
+
+    /// Whether a line is long, and begins with a letter that is no capital. In German, two thirds of all lines do.
+    private func continuesSentence(_ phrase: Phrase) -> Bool {
+        let first: Word = phrase.line.words[0]
+        let isLong: Bool = phrase.box.width >= Limits.narrowestProse * phrase.size
+        return isLong && first.beginsWithLetter && first.text.first?.isUppercase == false
     }
 
     /// Whether one of two blocks begins so far before the other that they are in no common column.

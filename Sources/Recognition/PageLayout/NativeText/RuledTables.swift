@@ -4,10 +4,10 @@ import PageModel
 
 struct RuledTables: LayoutStage {
     private enum Limits {
-        /// Rules of one direction, and gaps that are tried as edges. The time is quadratic, and a page with more is a drawing.
+        /// Rules of one direction. The time is quadratic, and a page with more is a drawing.
         static let lineCount: Int = 1_000
-        /// Lines. A cell with more is a column of the page, or the body of a table without rules between its rows.
-        static let tallestCell: Int = 25
+        /// Of the phrases of a table that is drawn row by row, those that are not followed by the one drawn next.
+        static let strayShare: Double = 0.05
     }
 
     private typealias Entry = (phrase: Phrase, column: Int)
@@ -83,8 +83,7 @@ struct RuledTables: LayoutStage {
         var corners: [PagePoint] = phrases.map { corner(of: $0, in: grid, rules) }
         // A rule that a row lacks still divides it, if it has a gap there.
         let neighbours: [Int?] = Phrase.leftNeighbours(in: phrases)
-        let drawn: [Double] = rules.vertical.filter { $0.intersection(grid).height > 0 }.map(\.left)
-        let edges: [Double] = (drawn + unruledEdges(between: phrases, neighbours, drawn: drawn)).sorted()
+        let edges: [Double] = rules.vertical.filter { $0.intersection(grid).height > 0 }.map(\.left)
         for (index, neighbour) in neighbours.enumerated() {
             guard let neighbour, case let next = edges.partitionPoint(where: { $0 > phrases[index].box.left }),
                 next > 0,
@@ -106,38 +105,20 @@ struct RuledTables: LayoutStage {
         let rows: [[[Phrase]]] = bands.flatMap { records(in: $0, columnCount: lefts.count) }
         // One row is a frame with a divider.
         let hasRows: Bool = rows.count { $0.count { !$0.isEmpty } > 1 } > 1
-        let hasLowCells: Bool = rows.joined().allSatisfy { $0.count <= Limits.tallestCell }
-        return hasRows && hasLowCells && !tearsSentences(of: phrases, rows) ? Region(rows: rows) : nil
+        return hasRows && !isForm(rows, drawn: phrases) ? Region(rows: rows) : nil
     }
 
-    /// Where gaps divide most rows although no rule does. Many tables have rules only between groups of columns.
-    private func unruledEdges(between phrases: [Phrase], _ neighbours: [Int?], drawn: [Double]) -> [Double] {
-        var gaps: [Range<Double>] = zip(phrases, neighbours).compactMap { phrase, neighbour in
-            guard let left = neighbour.map({ phrases[$0].box.right }), left < phrase.box.left else { return nil }
-            return drawn.contains(where: (left..<phrase.box.left).contains) ? nil : left..<phrase.box.left
-        }
-        var edges: [Double] = []
-        // The narrowest gap of a column lies within the others.
-        gaps.sort { $0.upperBound - $0.lowerBound < $1.upperBound - $1.lowerBound }
-        for gap in gaps.prefix(Limits.lineCount) where !edges.contains(where: gap.contains) {
-            let x: Double = (gap.lowerBound + gap.upperBound) / 2
-            let divided: Int = gaps.count { $0.contains(x) && !edges.contains(where: $0.contains) }
-            let crossing: Int = phrases.count { $0.box.left < x && x < $0.box.right }
-            if divided >= Phrase.leastRows, crossing.share(of: divided) < Share.most { edges.append(x) }
-        }
-        return edges
-    }
-
-    /// Whether rows separate the lines of sentences. The rules are then those of a form, or the frame of a page.
-    private func tearsSentences(of drawn: [Phrase], _ rows: [[[Phrase]]]) -> Bool {
-        let firsts: Set<PageBox> = Set(rows.joined().compactMap(\.first?.box))
-        let torn: Int = zip(drawn, drawn.dropFirst()).count { above, line in
-            let wraps: Bool = line.box.top > above.box.bottom && line.box.top - above.box.bottom < line.size
-            let isBeneath: Bool = line.box.intersection(above.box).width > 0
-            return wraps && isBeneath && line.continuesSentence && firsts.contains(line.box)
-        }
-        // One may only seem to run on.
-        return torn > 1
+    /// Whether the rules are those of a form, whose rows would part lines that are drawn together. A table is drawn row
+    /// by row, or else in quite another order and with most of its cells filled.
+    private func isForm(_ rows: [[[Phrase]]], drawn: [Phrase]) -> Bool {
+        let read: [PageBox] = rows.joined().joined().map(\.box)
+        let successors: [PageBox: PageBox] = Dictionary(zip(read, read.dropFirst())) { first, _ in first }
+        let strays: [(Phrase, Phrase)] = zip(drawn, drawn.dropFirst()).filter { successors[$0.box] != $1.box }
+        let share: Double = strays.count.share(of: drawn.count)
+        let isFilledOtherwise: Bool = share > Share.most && rows.joined().share { !$0.isEmpty } > Share.most
+        let torn: [Phrase] = strays.filter { $0.wraps(into: $1) }.map(\.1)
+        let tearsText: Bool = torn.count >= Phrase.leastRows || torn.contains(where: \.beginsInLowerCase)
+        return share > Limits.strayShare && !isFilledOtherwise && tearsText
     }
 
     /// The rows between two rules. They are several if they were drawn so, or if numbers stand below each other.

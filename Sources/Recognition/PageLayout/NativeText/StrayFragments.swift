@@ -4,23 +4,22 @@
 import PageModel
 
 struct StrayFragments: LayoutStage {
-    /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
-    private static let sizeRatio: Double = 2
-
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in
-            let leaders: [Int?] = zip(phrases, Phrase.leftNeighbours(in: phrases)).map { phrase, neighbour in
-                neighbour.flatMap { touches(phrases[$0], phrase, context.rules) ? $0 : nil }
+            var rows = DisjointSets(count: phrases.count)
+            for case (let index, let neighbour?) in Phrase.leftNeighbours(in: phrases).enumerated()
+            where touches(phrases[neighbour], phrases[index], context.rules) {
+                rows.join(index, neighbour)
             }
-            let widest: ([Int]) -> Int = { row in row.max { phrases[$0].box.width < phrases[$1].box.width } ?? row[0] }
-            return [Region(phrases.following(leaders, anchor: widest))]
+            // A row takes the position of its widest phrase.
+            func widest(_ row: [Int]) -> Int { row.max { phrases[$0].box.width < phrases[$1].box.width } ?? row[0] }
+            let ordered: [[Phrase]] = rows.groups.sorted { widest($0) < widest($1) }.map { $0.map { phrases[$0] } }
+            return [Region(ordered.flatMap { $0.sorted { $0.box.left < $1.box.left } })]
         }
     }
 
     private func touches(_ left: Phrase, _ right: Phrase, _ rules: DrawnRules) -> Bool {
-        let (smaller, larger): (Double, Double) = (min(left.size, right.size), max(left.size, right.size))
-        guard larger < Self.sizeRatio * smaller else { return false }
-        guard right.box.left - left.box.right < Phrase.space * smaller else { return false }
+        guard right.box.left - left.box.right < Phrase.space * min(left.size, right.size) else { return false }
         let isAcrossGutter: Bool = rules.divide(left.box.right, from: right.box.left, at: right.box.middle.y)
         return !isAcrossGutter && !left.isOverprinted(by: right)
     }
