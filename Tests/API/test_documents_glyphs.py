@@ -97,6 +97,12 @@ class FontCheckTests(DocumentTest):
                 self.assertEqual(row["text"].split(), " ".join(LINES).split())
                 self.assertIn("contradicts their font", row["remark"])
 
+    def test_the_only_number_of_a_page_is_checked(self) -> None:
+        lines = ["The committee met on Tuesday", "Payment of 4,870 pounds was approved", "Nobody opposed the motion"]
+        mapped = "".join(entries("alone", str(digit), str((digit + 3) % 10)) + " " for digit in range(10))
+        [row] = self.rows(self.write("in.pdf", document(mapped, "Helvetica", lines=lines)))
+        self.assertEqual(row["text"].split(), " ".join(lines).split())
+
     def test_a_wrong_digit_is_found_where_it_stands_alone(self) -> None:
         lines = ["John Adams had 3 children", "Mary Baker had 8 children", "Anne Clark had 3 children"]
         swapped = "2 beginbfchar <33> <0038> <38> <0033> endbfchar"

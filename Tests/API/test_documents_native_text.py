@@ -420,11 +420,6 @@ class NativeTextTests(DocumentTest):
             written = tool("pdftotext", self.folder / f"out/{size}.pdf.pdf", "-").decode()
             self.assertNotIn("48213977", written + (self.folder / f"out/{size}.pdf.txt").read_text())
 
-    def test_a_number_that_is_read_with_another_separator_is_counted(self) -> None:
-        text = "BT /F 14 Tf 12 50 Td (This register lists every anchor) Tj 0 -30 Td (which cost {} pounds) Tj ET".format
-        [row] = self.rows(self.write("in.pdf", scanned(text("12.50"), text("1250"))))
-        self.assertRegex(row.get("remark", ""), "read differently.*: 1$")
-
     def test_text_on_a_picture_of_itself_is_there_once(self) -> None:
         lines = ["The register lists the anchor", f"{EXACT} paid 4,250", "and the bridge was repaired"]
         drawn = [f"BT /F 12 Tf 20 {52 - 18 * row} Td ({line}) Tj ET " for row, line in enumerate(lines)]

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from api_nodes import BINARY, ENVIRONMENT, command, scratch
-from documents import DocumentTest, image, pdf, png, tool
+from documents import DocumentTest, image, pdf, png, stream, tool
 
 REGISTER = [
     ["", "Name", "Regiment", "Died", ""],
@@ -95,6 +95,21 @@ class Tables(DocumentTest):
         self.ocr("wait", *self.batch)
         self.ocr(*export, "out")
         self.assertIn("Burials", (self.folder / "out/0.png.txt").read_text())
+
+    def test_a_scan_under_a_footer_reaches_the_engine_and_keeps_its_footer(self) -> None:
+        lines = "".join(f"({'qzxv wkjq ' * 4}) ' " for _ in range(9))
+        illegible = pdf(f"BT /F 10 Tf 13 TL 10 145 Td {lines} ET", size="220 150", font="ZapfDingbats")
+        keys = "/Subtype/Image/Width 612/Height 417/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/DCTDecode"
+        scan = stream(keys, tool("pdftoppm", "-r", "200", "-jpeg", "-", given=illegible))
+        footer = "BT /F 7 Tf 10 5 Td (Digitised county archive) Tj ET"
+        page = pdf(f"q 220 0 0 150 0 0 cm /I Do Q {footer}", scan, resources="/XObject<</I 5 0 R>>", size="220 150")
+        self.write("in/scan.pdf", page)
+        self.write("in/text.pdf", pdf(footer))
+        self.ocr("run", "in", "--to", "out", "--format", "text,pdf", "--reader", "typist")
+        self.assertEqual((self.folder / "out/scan.pdf.txt").read_text(), f"{TEXT}\n\nDigitised county archive\n")
+        self.assertEqual((self.folder / "out/text.pdf.txt").read_text(), "Digitised county archive\n")
+        written = tool("pdftotext", "-raw", self.folder / "out/scan.pdf.pdf", "-")
+        self.assertEqual((written.count(b"Burials"), written.count(b"Digitised")), (1, 1))
 
     def test_formulas_stay_text_for_excel(self) -> None:
         self.ocr("export", "--batch", "tables", "--format", "tables", "--excel", "--strip-extension", "-o", "out")

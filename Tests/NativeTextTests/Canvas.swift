@@ -43,12 +43,12 @@ struct Canvas {
 
     mutating func fill(
         _ left: Double, _ top: Double, _ right: Double, _ bottom: Double, colour: UInt32 = 0,
-        kind: pdf_mark_kind = PDF_MARK_RECTANGLE, isSolid: Bool = true, points: Int32 = 0
+        kind: pdf_mark_kind = PDF_MARK_RECTANGLE, isSolid: Bool = true
     ) {
         marks.append(
             pdf_mark(
                 kind: kind, box: pdf_box(left: left, top: top, right: right, bottom: bottom), colour: colour,
-                is_solid: isSolid, point_count: points, line_width: 1e9, density: kind == PDF_MARK_IMAGE ? 1 : 0))
+                is_solid: isSolid, line_width: 1e9, density: kind == PDF_MARK_IMAGE ? 1 : 0))
     }
 
     var drawing: PageDrawing {

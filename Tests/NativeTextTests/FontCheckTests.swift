@@ -59,6 +59,18 @@ import Testing
         #expect(read == ["trustees", "1848"])
     }
 
+    @Test func `a reading stays with its word although its box runs over the next ones`() {
+        var canvas = Canvas(claims: ["(": "\0", ")": "\0"])
+        canvas.write("to the (anchor) now")
+        var text = canvas.text
+        text.checkFonts(model: .model("anchor")) { strip, _ in
+            var words = canvas.read(strip) { $0 }
+            words[0].box.right = Double(strip.width)
+            return words
+        }
+        #expect(text.shown.map(\.text) == ["to the (anchor) now"])
+    }
+
     @Test func `one misread word changes nothing`() {
         let line = "cot coat cost clerk"
         #expect(checked(line, Canvas(), .model("got")) { $0 == "cot" ? "got" : $0 }.text == line)

@@ -66,6 +66,10 @@ import Testing
         #expect(merged("_ today", "1841762 today", isShown: false).1.concealed == 1)
     }
 
+    @Test(arguments: [true, false]) func `a word that is left out is named only if the scan shows it`(isShown: Bool) {
+        #expect(merged("_ today", "§ today", isShown: isShown).1.unread == (isShown ? ["§"] : []))
+    }
+
     @Test func `a much better layer replaces the reading, except for a label on a redaction`() {
         let merge = LayerMerge(
             reading: page(line("ay:20 rnoq:30 saa:10 withheld")),
@@ -97,7 +101,7 @@ import Testing
 
     @Test func `a picture keeps its words and loses its noise`() {
         var read = page(line("ee:40 Harbour:91 Trvst:50 dues:80 ~:20"), line("aa:70 Wie:45", y: 200))
-        #expect(read.removeNoise(model: .model("dues")) == 1)
+        #expect(read.removeNoise(model: .model("dues")) == ["Wie"])
         #expect(read.lines.map(\.text) == ["Harbour Trvst dues"])
     }
 

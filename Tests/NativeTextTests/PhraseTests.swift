@@ -111,6 +111,12 @@ import Testing
         #expect(canvas.lines == ["אבג 12.5 דהו"])
     }
 
+    @Test(arguments: ["והד (גבא)", "והד )גבא("]) func `a right-to-left word stays within its brackets`(visual: String) {
+        var canvas = Canvas()
+        canvas.write(visual)
+        #expect(canvas.lines == ["(אבג) דהו"])
+    }
+
     @Test func `stacked East Asian glyphs are one vertical line`() {
         var canvas = Canvas(advance: 1)
         for (index, character) in "委員会".enumerated() { canvas.write(String(character), y: 100 + 40 * Double(index)) }

@@ -69,11 +69,12 @@ import Testing
     @Test func `images and outlined words are pictures, but rules, bullets and curves are not`() {
         var canvas = Canvas()
         canvas.fill(0, 500, 2000, 503)
-        canvas.fill(100, 600, 115, 615, kind: PDF_MARK_OUTLINE, points: 13)
-        canvas.fill(400, 600, 700, 800, kind: PDF_MARK_OUTLINE, points: 200)
+        canvas.fill(100, 600, 115, 615, kind: PDF_MARK_OUTLINE)
+        canvas.fill(400, 600, 700, 800, kind: PDF_MARK_OUTLINE)
         #expect(canvas.drawing.pictures.isEmpty)
         for top in stride(from: 100.0, to: 200, by: 4) { canvas.fill(1000, top, 1400, top + 4, kind: PDF_MARK_IMAGE) }
-        for left in [100.0, 130, 160] { canvas.fill(left, 800, left + 25, 830, kind: PDF_MARK_OUTLINE, points: 12) }
-        #expect(canvas.drawing.pictures.map(\.hasOutlines) == [false, true])
+        for left in [100.0, 130, 160] { canvas.fill(left, 800, left + 25, 830, kind: PDF_MARK_OUTLINE) }
+        let word = PageBox(left: 100, top: 800, right: 185, bottom: 830)
+        #expect(canvas.drawing.pictures.map { $0.box.contains(middleOf: word) } == [false, true])
     }
 }

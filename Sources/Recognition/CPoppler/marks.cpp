@@ -113,7 +113,7 @@ void MarkDevice::fill(GfxState *state) {
         const Subpath subpath(state, index);
         const bool is_rectangle = subpath.is_rectangle();
         add(state, {is_rectangle ? PDF_MARK_RECTANGLE : PDF_MARK_OUTLINE, subpath.box, colour, is_solid && is_rectangle,
-                    static_cast<int>(subpath.points.size()), unlimited, 0});
+                    unlimited, 0});
     }
 }
 
@@ -125,19 +125,18 @@ void MarkDevice::stroke(GfxState *state) {
         const Subpath subpath(state, index);
         const std::vector<Point> &points = subpath.points;
         if (!subpath.is_rectilinear) {
-            add(state, {PDF_MARK_OUTLINE, grown(subpath.box, width / 2), colour, false, static_cast<int>(points.size()),
-                        width, 0});
+            add(state, {PDF_MARK_OUTLINE, grown(subpath.box, width / 2), colour, false, width, 0});
             continue;
         }
         for (size_t end = 1; end < points.size(); end++) {
             const pdf_box side = united(united(nothing, points[end - 1]), points[end]);
-            add(state, {PDF_MARK_RECTANGLE, grown(side, width / 2), colour, false, 2, width, 0});
+            add(state, {PDF_MARK_RECTANGLE, grown(side, width / 2), colour, false, width, 0});
         }
     }
 }
 
 bool MarkDevice::shade(GfxState *state) {
-    add(state, {PDF_MARK_SHADING, clip_of(state), 0, false, 0, unlimited, 0});
+    add(state, {PDF_MARK_SHADING, clip_of(state), 0, false, unlimited, 0});
     return true;
 }
 
@@ -149,7 +148,7 @@ bool MarkDevice::tilingPatternFill(GfxState *state, Gfx * /*gfx*/, Catalog * /*c
     if (static_cast<long>(x1) - x0 > single_tile_limit || static_cast<long>(y1) - y0 > single_tile_limit) {
         return shade(state);
     }
-    add(state, {PDF_MARK_IMAGE, clip_of(state), 0, false, 0, unlimited, 1});
+    add(state, {PDF_MARK_IMAGE, clip_of(state), 0, false, unlimited, 1});
     return true;
 }
 
@@ -164,7 +163,7 @@ void MarkDevice::add_image(GfxState *state, int width, int height, bool is_opaqu
     const double density = std::max(width / length_to(corners[1]), height / length_to(corners[2]));
     const bool is_upright =
         Subpath::is_straight(corners[0], corners[1]) && Subpath::is_straight(corners[0], corners[2]);
-    add(state, {PDF_MARK_IMAGE, box, 0, is_opaque && is_upright && is_direct(state, false), 0, unlimited,
+    add(state, {PDF_MARK_IMAGE, box, 0, is_opaque && is_upright && is_direct(state, false), unlimited,
                 std::isfinite(density) ? density : 0});
 }
 

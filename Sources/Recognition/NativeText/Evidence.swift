@@ -13,3 +13,8 @@ enum Evidence {
     /// Letters that make a word, rather than a variable or a unit. Only longer words are rarely in a dictionary by chance.
     static let wordLength: Int = 3
 }
+
+extension Int {
+    /// Whether it is more than half of a whole. Votes, letters and words all decide by this majority.
+    func isMost(of whole: Int) -> Bool { self > whole / 2 }
+}

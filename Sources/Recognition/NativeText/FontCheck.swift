@@ -20,6 +20,8 @@ struct FontCheck {
         static let choiceCount: Int = 12
         /// Distinct glyphs from which an unmapped font is an alphabet rather than a set of symbols.
         static let alphabetCount: Int = 12
+        /// Of a font's glyphs or sampled words, those that must be unmapped or contradicted for all to be recognised.
+        static let wrongShare: Double = 1 / 3
 
         /// Characters that recognition takes for each other in sound print.
         static let lookalikes: [Set<Unicode.Scalar>] = ["il1j|!/[]", "o0", "s5", "g9", "z2", "fſ", "uv"].map {
@@ -93,9 +95,8 @@ struct FontCheck {
             }
         }
         let wrongFonts = wrongFonts()
-        let proven = Set(shapes.indices.filter { verdict(on: $0, isFontSuspect: false) != nil }.map { shapes[$0].font })
         for shape in shapes.indices where !wrongFonts.contains(shapes[shape].font) {
-            corrections[shape] = verdict(on: shape, isFontSuspect: proven.contains(shapes[shape].font))
+            corrections[shape] = verdict(on: shape)
         }
         guard !wrongFonts.isEmpty else { return }
         let wrong = words.indices.filter { words[$0].contains { wrongFonts.contains(shapes[$0.shape].font) } }
@@ -122,15 +123,15 @@ struct FontCheck {
         var verdicts: [Int: Bool?] = [:]
         func isKnown(_ index: Int) -> Bool? {
             if let verdict = verdicts[index] { return verdict }
-            let own = words[index].map { shapes[$0.shape] }
-            let core = String(scalars: own.flatMap(\.text)).core
+            let own = words[index].map(\.shape)
+            let core = claim(of: own).core
             let isTelling = core.unicodeScalars.count > Evidence.wordLength && !core.isNumeral
-            verdicts[index] = isTelling ? !own.contains(where: \.isUnmapped) && model.hasWord(core) : .some(nil)
+            verdicts[index] = isTelling ? !own.contains { shapes[$0].isUnmapped } && model.hasWord(core) : .some(nil)
             return verdicts[index] ?? nil
         }
         for shape in shapes.indices where shapes[shape].text.allSatisfy(\.isASCIILetter) {
             let known = occurrences[shape].prefix(Rules.choiceCount).compactMap(isKnown)
-            guard known.count(where: \.self) > known.count / 2 else { continue }
+            guard known.count(where: \.self).isMost(of: known.count) else { continue }
             votes[shape].append(Vote(text: shapes[shape].text, agrees: true, objects: false, confidence: 100))
             tallies[shapes[shape].font, default: Tally()].agreeing += 1
         }
@@ -171,9 +172,7 @@ struct FontCheck {
         let wrongFonts = wrongFonts()
         let questioned = shapes.indices.filter { shape in
             let font = shapes[shape].font
-            let isContradicted =
-                votes[shape].contains { $0.objects || $0.text.contains(where: \.isASCIIDigit) }
-                || tallies[font]?.contradicting ?? 0 > 0
+            let isContradicted = votes[shape].contains(where: \.objects) || tallies[font]?.contradicting ?? 0 > 0
             return !wrongFonts.contains(font) && (shapes[shape].isUnmapped || isContradicted)
                 && !votes[shape].contains(where: \.agrees)
         }
@@ -184,23 +183,22 @@ struct FontCheck {
         return withNeighbours(chosen)
     }
 
-    /// In the order of the page. A single character, or a number among very few samples, is read reliably only between
-    /// other words.
+    /// In the order of the page. A single character, or any word of a short strip, is read reliably only between others.
     private func withNeighbours(_ chosen: [Int]) -> [Int] {
-        let areFew = Set(chosen).count <= Rules.retryCount
-        let samples = chosen.flatMap { index in
-            let isLoneNumber = areFew && String(scalars: words[index].flatMap { shapes[$0.shape].text }).isNumeral
-            return words[index].count == 1 || isLoneNumber ? [index - 1, index, index + 1] : [index]
-        }
+        let isShort = Set(chosen).count <= Rules.retryCount
+        let samples = chosen.flatMap { isShort || words[$0].count == 1 ? [$0 - 1, $0, $0 + 1] : [$0] }
         return Set(samples).filter(words.indices.contains).sorted()
     }
+
+    /// The text that the font claims for some shapes.
+    private func claim(of own: [Int]) -> String { String(scalars: own.flatMap { shapes[$0].text }) }
 
     // MARK: Evidence
 
     private mutating func take(_ reading: Word?, of word: LetterRun) {
         let isRightToLeft = word.contains { shapes[$0.shape].text.contains(where: BidiOrder.isRightToLeft) }
         let own = isRightToLeft ? word.reversed().map(\.shape) : word.map(\.shape)
-        let claimed = String(scalars: own.flatMap { shapes[$0].text })
+        let claimed = claim(of: own)
         let (text, confidence) = (reading?.text ?? "", reading?.confidence ?? 0)
         let parts = parts(of: Array(text.unicodeScalars), for: own)
         let agreements = zip(own, parts).map { !shapes[$0].isUnmapped && Self.resemble(shapes[$0].text, $1) }
@@ -213,7 +211,7 @@ struct FontCheck {
         }
         let font = shapes[own[0]].font
         guard Set(own).count >= Evidence.wordLength, own.allSatisfy({ shapes[$0].font == font }) else { return }
-        let agrees = 2 * agreements.count(where: \.self) >= own.count
+        let agrees = !agreements.count { !$0 }.isMost(of: own.count)
         // A model reads something into any script, so there only a word of its dictionary counts.
         let isCredible = !foreignFonts.contains(font) || own.count > Evidence.wordLength && model.hasWord(text.core)
         let contradicts =
@@ -264,7 +262,8 @@ struct FontCheck {
     /// For a character that it lacks, a model reads plain ones: `l` for `ł`, `ii` for `ü`, `+` for `±`.
     private func mayBeEvidence(_ read: [Unicode.Scalar], against shape: Int) -> Bool {
         let own = shapes[shape].text
-        guard !shapes[shape].isUnmapped else { return !read.isEmpty }
+        // No ligature has more letters. The rest would be those of a neighbour.
+        guard !shapes[shape].isUnmapped else { return (1...Evidence.wordLength).contains(read.count) }
         guard !read.isEmpty, read.allSatisfy(\.isAlphanumeric) else { return false }
         guard read.count == 1 else { return read.allSatisfy(\.isLetter) && "ftT".unicodeScalars.contains(read[0]) }
         return own.allSatisfy(\.isASCII) ? own.count == 1 && read[0].isASCII : !read[0].isASCII
@@ -275,31 +274,30 @@ struct FontCheck {
     private func wrongFonts() -> Set<Int> {
         let unmapped = Dictionary(grouping: shapes.filter { !$0.ink.isEmpty }, by: \.font).filter { _, own in
             let count = own.count(where: \.isUnmapped)
-            return count >= Rules.alphabetCount && 3 * count > own.count
+            return count >= Rules.alphabetCount && Double(count) > Rules.wrongShare * Double(own.count)
         }
         let contradicted = tallies.filter { _, tally in
             tally.contradicting > tally.agreeing && tally.contradicting >= Rules.proofCount
-                && 3 * tally.contradicting >= tally.total
+                && Double(tally.contradicting) >= Rules.wrongShare * Double(tally.total)
         }
         return Set(unmapped.keys.filter { tallies[$0] != nil }).union(contradicted.keys)
     }
 
     /// The characters that a glyph stands for, if they are not its own.
-    ///
-    /// - Parameter isFontSuspect: another glyph of its font is wrong, so that less evidence is needed.
-    private func verdict(on shape: Int, isFontSuspect: Bool) -> [Unicode.Scalar]? {
+    private func verdict(on shape: Int) -> [Unicode.Scalar]? {
         let (all, isUnmapped) = (votes[shape], shapes[shape].isUnmapped)
-        guard !all.contains(where: \.agrees) || all.count(where: \.isEvidence) > Rules.proofCount else { return nil }
+        guard !all.contains(where: \.agrees) else { return nil }
         // A bullet is read as some letter or sign.
         let standsAlone = occurrences[shape].allSatisfy { words[$0].count == 1 }
         let counted = all.filter { vote in
-            guard isUnmapped || isFontSuspect else { return vote.isEvidence }
+            guard isUnmapped else { return vote.isEvidence }
             guard !standsAlone else { return vote.isEvidence && vote.text.allSatisfy(\.isASCIIDigit) }
-            return !vote.agrees && vote.confidence >= Evidence.plausible && mayBeEvidence(vote.text, against: shape)
+            return vote.confidence >= Evidence.plausible && mayBeEvidence(vote.text, against: shape)
         }
         let counts = counted.map { vote in counted.count { $0.text == vote.text } }
         guard let best = counts.indices.max(by: { counts[$0] < counts[$1] }) else { return nil }
-        let isProven = counts[best] >= Rules.proofCount && 2 * all.count { $0.text == counted[best].text } > all.count
+        let isProven =
+            counts[best] >= Rules.proofCount && all.count { $0.text == counted[best].text }.isMost(of: all.count)
         return isProven || isUnmapped && !standsAlone ? counted[best].text : nil
     }
 }

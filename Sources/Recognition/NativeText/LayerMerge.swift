@@ -13,15 +13,20 @@ package struct LayerMerge {
         package var corrected: Int = 0
         package var added: Int = 0
         package var differing: Int = 0
-        /// Those that were not read, and left out as implausible or because the scan does not show them.
-        package var unread: Int = 0
+        /// Those that the scan shows, but that were not read and are left out as implausible.
+        package var unread: [String] = []
+        /// Those that it does not show. They may have been redacted, so nothing names them.
         package var concealed: Int = 0
+        /// Of the uncertainty of the reading, the share that the layer has removed by confirming or correcting its words.
+        package var resolvedShare: Float = 0
     }
 
     private enum Rules {
         /// A layer is reliable if it has this share of the confident readings, of which there are at least so many.
         static let reliableShare: Double = 0.85
         static let reliableCount: Int = 8
+        /// Of the words of a short layer, those that a reading of its picture has too, however bad it is.
+        static let confirmedShare: Double = 0.125
         /// A layer is better with so many times the dictionary words of the reading.
         static let betterRatio: Double = 1.2
         /// Of the letters of the longer text, those that a similar one has too.
@@ -69,7 +74,7 @@ package struct LayerMerge {
                 case .differing:
                     counts.differing += 1
                     overwriting.formUnion(pairs.partners[number])
-                case .unread: counts.unread += 1
+                case .unread: counts.unread.append(given.text)
                 case .concealed: counts.concealed += 1
                 case .respelled:
                     (word, counts.corrected) = (pairs.readings(of: number)[0], counts.corrected + 1)
@@ -86,6 +91,7 @@ package struct LayerMerge {
             if !line.words.isEmpty { additions.append(line) }
         }
         var taken = Dictionary(additions.flatMap(\.words).map { ($0.text.foldedLetters, 1) }, uniquingKeysWith: +)
+        counts.resolvedShare = pairs.resolvedShare(changed: Set(changes.keys), model)
         number = -1
         page.replaceWords { word in
             number += 1
@@ -141,7 +147,19 @@ package struct LayerMerge {
                 let own = layer[index].text.foldedLetters
                 return own.count >= Evidence.wordLength && readings(of: index).contains { $0.text.foldedLetters == own }
             }
-            return count >= min(Rules.reliableCount, max(layer.count / Rules.reliableCount, 1))
+            return count >= min(Rules.reliableCount, max(Int(Rules.confirmedShare * Double(layer.count)), 1))
+        }
+
+        /// The layer may be from the same engine, so that it confirms no implausible reading.
+        func resolvedShare(changed: Set<Int>, _ model: ModelKnowledge) -> Float {
+            var (resolved, all): (Float, Float) = (0, 1)
+            for (index, word) in read.enumerated() {
+                let isCredible = word.confidence >= Evidence.confident || model.knows(word.text)
+                let isConfirmed = isCredible && claims[index].contains { layer[$0].text.core == word.text.core }
+                all += 100 - word.confidence
+                if isConfirmed || changed.contains(index) { resolved += 100 - word.confidence }
+            }
+            return resolved / all
         }
 
         func readings(of index: Int) -> [Word] { partners[index].map { read[$0] } }
@@ -189,7 +207,7 @@ package struct LayerMerge {
         }
         guard !model.cannotRead(layer.lazy.flatMap(\.text.unicodeScalars)) else {
             // A layer with a wrong character map only seems to be in another script.
-            return 2 * read.count { $0.confidence >= Evidence.confident && model.knows($0.text) } <= read.count
+            return !read.count { $0.confidence >= Evidence.confident && model.knows($0.text) }.isMost(of: read.count)
         }
         let (own, other) = (wordCount(layer), wordCount(read))
         return own >= min(Rules.reliableCount, 2 * other + 1) && Double(own) >= Rules.betterRatio * Double(other)
@@ -222,9 +240,7 @@ package struct LayerMerge {
             sharers.count > 1 && isNonsense && near[0].text.core.allSatisfy(\.isLetter)
             && sharers.allSatisfy { model.knows($0.text) }
         if isRunTogether, pairs.isReliable, confidence < Evidence.confident, isShown() { return .taken }
-        let isOtherNumber = isOneToOne && word.text.isNumeral && word.text.core != near[0].text.core
-        let isDividedOtherwise = !isOneToOne && other.firstRange(of: own) != nil
-        if !near.isEmpty, own == other && !isOtherNumber || isDividedOtherwise { return .agreed }
+        if !near.isEmpty, own == other { return .agreed }
         guard confidence < Evidence.plausible, !isVouchedFor else { return .differing }
         guard isShown() else { return .concealed }
         let isCredible = pairs.isReliable && own.count > 1 || model.knows(word.text) && (pairs.isReliable || isLongWord)

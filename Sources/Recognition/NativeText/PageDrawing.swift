@@ -109,6 +109,8 @@ package struct PageDrawing {
 
     /// In points. Anything wider is an area.
     private static let ruleWidth: Double = 3
+    /// In points. A line up to this width strikes text through without hiding it.
+    static let thinLine: Double = 2
     static let paper: UInt32 = 0xFF_FFFF
 }
 

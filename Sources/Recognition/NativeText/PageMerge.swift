@@ -3,8 +3,6 @@
 import PageModel
 
 private enum Rules {
-    /// Words from which a plausible reading of a picture is running text, all of which is kept.
-    static let passageLength: Int = 15
     /// Of a reading's box, how much lies on words of the PDF if it repeats them; and of its letters, how many they have.
     static let repeatedArea: Double = 0.5
     static let repeatedLetters: Double = 0.75
@@ -16,41 +14,28 @@ private enum Rules {
 }
 
 extension Page {
-    /// Replaces or removes each word, in reading order, and tidies the page.
-    package mutating func replaceWords(_ replacement: (Word) -> Word?) {
-        changeLines { $0.words = $0.words.compactMap(replacement) }
-        tidy()
-    }
-
     /// Removes what recognition has made of the textures and drawings of a picture.
     ///
-    /// - Returns: the number of words that were removed although they may be real.
-    package mutating func removeNoise(model: ModelKnowledge) -> Int {
-        func isPlausible(_ words: [Word]) -> Bool {
-            words.reduce(0) { $0 + $1.confidence } >= Evidence.plausible * Float(words.count)
-        }
+    /// - Returns: the words that were removed although they may be real.
+    package mutating func removeNoise(model: ModelKnowledge) -> [String] {
         func length(_ word: Word) -> Int { word.text.unicodeScalars.count(where: \.isAlphanumeric) }
         func isProof(_ word: Word) -> Bool {
             word.confidence >= Evidence.confident && (length(word) >= Evidence.wordLength || word.text.isNumeral)
                 || word.confidence >= Evidence.plausible && length(word) >= Evidence.wordLength
                     && model.knows(word.text)
         }
-        let all = words
-        let isPassage = all.count(where: isProof) >= Rules.passageLength && isPlausible(all)
-        var removedCount = 0
+        var removed: [String] = []
         changeLines { line in
             let isText = line.words.contains(where: isProof)
-            guard !isPassage || !isText && !isPlausible(line.words) else { return }
             let first = line.words.firstIndex { $0.confidence >= Evidence.plausible && length($0) > 0 }
             let last = line.words.lastIndex { $0.confidence >= Evidence.plausible && length($0) > 0 }
             let kept = if isText, let first, let last { first..<last + 1 } else { 0..<0 }
-            removedCount += line.words.indices.count {
-                !kept.contains($0) && length(line.words[$0]) >= Evidence.wordLength
-            }
+            let others = line.words[..<kept.lowerBound] + line.words[kept.upperBound...]
+            removed += others.filter { length($0) >= Evidence.wordLength }.map(\.text)
             line.words = Array(line.words[kept])
         }
         tidy()
-        return removedCount
+        return removed
     }
 
     /// Calls `change` with each word that only repeats some of the given words, which lie in the same spot.
@@ -91,7 +76,7 @@ extension Page {
             guard line.isLevel else { return }
             rest.removeAll { phrase in
                 guard line.hasRoom(for: phrase) else { return false }
-                let runsLeftward = 2 * line.words.count(where: \.isRightToLeft) > line.words.count
+                let runsLeftward = line.words.count(where: \.isRightToLeft).isMost(of: line.words.count)
                 for word in phrase.words {
                     let next = line.words.firstIndex { ($0.box.middle.x > word.box.middle.x) != runsLeftward }
                     line.words.insert(word, at: next ?? line.words.count)

@@ -19,9 +19,6 @@ package struct PageText {
         package init() {}
     }
 
-    /// In ems: the widest gap within a right-to-left phrase or a grouped number.
-    private static let widestSpace: Double = 0.6
-
     private var drawing: PageDrawing
     private let phrases: [Phrase]
     private var check: FontCheck?
@@ -74,15 +71,11 @@ package struct PageText {
     }
 
     private func lines(of phrases: [Phrase], source: Word.Source) -> [Line] {
-        let balance = drawing.glyphs.reduce(0) { sum, glyph in
-            let first = drawing.shapes[Int(glyph.shape)].text.first
-            return sum + (first.map { BidiOrder.isRightToLeft($0) ? 1 : $0.isLetter ? -1 : 0 } ?? 0)
-        }
         var number = 0
         return phrases.compactMap { phrase in
             let units = phrase.enumerated().map { self.units(of: $1, number: number + $0, source: source) }
             number += phrase.count
-            let words = Self.inLogicalOrder(units, of: phrase, isPageRightToLeft: balance > 0)
+            let words = Self.inLogicalOrder(units)
             return words.isEmpty ? nil : line(of: words, phrase)
         }
     }
@@ -113,7 +106,7 @@ package struct PageText {
     }
 
     /// Words are divided again, because a comma or a bracket may stand beside another word than the one that it follows.
-    private static func inLogicalOrder(_ words: [Units], of phrase: Phrase, isPageRightToLeft: Bool) -> [Word] {
+    private static func inLogicalOrder(_ words: [Units]) -> [Word] {
         let scalars = words.lazy.flatMap(\.letters).joined()
         guard scalars.contains(where: BidiOrder.isRightToLeft) else {
             return words.filter { !$0.letters.isEmpty }.map { units in
@@ -122,18 +115,10 @@ package struct PageText {
                 return word
             }
         }
-        var visual: [(scalars: [Unicode.Scalar], word: Int?)] = []
-        for (index, units) in words.enumerated() {
-            if index > 0, let last = phrase[index - 1].last, let first = phrase[index].first {
-                let isWide = last.offset(to: first).gap > widestSpace * last.width
-                visual.append(([isWide ? BidiOrder.wideSpace : " "], nil))
-            }
-            visual += units.letters.map { ($0, index) }
-        }
-        let share =
-            Double(scalars.count(where: BidiOrder.isRightToLeft)) / Double(max(scalars.count(where: \.isLetter), 1))
-        let order = BidiOrder.logical(
-            visual.map { $0.scalars[0] }, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
+        let spaced = words.enumerated().map { index, units in units.letters.map { (scalars: $0, word: Int?(index)) } }
+        let visual = Array(spaced.joined(separator: [([" "], nil)]))
+        let isRightToLeft = scalars.count(where: BidiOrder.isRightToLeft).isMost(of: scalars.count(where: \.isLetter))
+        let order = BidiOrder.logical(visual.map { $0.scalars[0] }, isRightToLeft: isRightToLeft)
         return order.map { visual[$0] }.split { $0.word == nil }.compactMap { letters in
             guard let index = (letters.first { $0.scalars[0].isAlphanumeric } ?? letters.first)?.word else {
                 return nil
@@ -151,9 +136,8 @@ package struct PageText {
         let (first, last) = (letters[0], letters[letters.count - 1])
         // Neither a note's mark nor a drop capital gives the baseline.
         let usual = letters.first { $0.size == size } ?? first
-        let isCurved = first.direction != last.direction
         func onBaseline(_ point: SIMD2<Double>) -> PagePoint {
-            let own = isCurved ? point : point - ((point - usual.origin) * usual.up).sum() * usual.up
+            let own = point - ((point - usual.origin) * usual.up).sum() * usual.up
             return PagePoint(x: own.x, y: own.y)
         }
         var line = Line(

@@ -21,15 +21,14 @@ private enum Rules {
     /// From this ratio of sizes, the smaller letter may stand as high as the larger one reaches: a note's mark, or the
     /// line beside a drop capital.
     static let raisedRatio: Double = 1.5
-    static let capitalHeight: Double = 0.7
     /// Letters whose baselines differ by less share one.
     static let baselineSlack: Double = 0.15
-    /// The cosine of the greatest angle between neighbours on a curve.
-    static let bend: Double = 0.93
     /// Letters that are spaced out stand no further apart. Wider gaps are those of cells.
     static let widestTracking: Double = 0.55
     /// Gaps in a row that show their width to be tracking.
     static let evenCount: Int = 6
+    /// The quantile of a phrase's gaps that lies within words, however short they are.
+    static let usualQuantile: Double = 0.25
     /// A line through a word lies between these heights above its baseline.
     static let strikeHeights: ClosedRange<Double> = 0.15...0.5
     /// In letters. Longer phrases are not searched for room for later ones.
@@ -46,11 +45,10 @@ extension PageDrawing {
             let isSmallOneRaised = large >= Rules.raisedRatio * small && (rise > 0) == (next.size == small)
             let hangsFromTop = isSmallOneRaised && gap < Rules.phraseGap * small
             return (-Rules.phraseOverlap * width...Rules.phraseGap * width).contains(gap)
-                && abs(rise) <= (hangsFromTop ? Rules.capitalHeight : Rules.lineRise) * large
-                && (last.direction * next.direction).sum() >= Rules.bend
+                && abs(rise) <= (hangsFromTop ? Letter.ascent : Rules.lineRise) * large
         }
         let lines = marks.lazy.filter { $0.kind == PDF_MARK_RECTANGLE }.map { PageBox($0.box) }
-        let strikes = Array(lines.filter { $0.height < 2 * point && $0.width > $0.height })
+        let strikes = Array(lines.filter { $0.height <= Self.thinLine * point && $0.width > $0.height })
         let grid = BoxGrid(strikes.enumerated().map { ($0, $1) }, on: sheet)
         return joined(drawn.map(Array.init)).map { letters in
             let area = letters.map(\.box).reduce(letters[0].box) { $0.union($1) }
@@ -125,10 +123,10 @@ extension PageDrawing {
 
     /// For each gap, in ems, how much of it is letter spacing.
     private func tracking(of letters: [Letter], gaps: [Double]) -> [Double] {
+        guard gaps.contains(where: { $0 > Rules.wordGap }) else { return gaps.map { _ in 0 } }
         // Italic corrections add a little to every gap.
-        let usual = gaps.count < Rules.evenCount ? 0 : gaps.sorted()[gaps.count / 4]
+        let usual = gaps.count < Rules.evenCount ? 0 : gaps.quantile(Rules.usualQuantile)
         var tracking = [Double](repeating: usual < Rules.wordGap ? max(usual, 0) : 0, count: gaps.count)
-        guard gaps.contains(where: { $0 > Rules.wordGap }) else { return tracking }
         // Where spaces are drawn, the other gaps are less likely to divide words.
         let evenCount = letters.contains(where: \.followsSpace) ? Evidence.wordLength : Rules.evenCount
         let undrawn = gaps.indices.filter { !letters[$0 + 1].followsSpace }

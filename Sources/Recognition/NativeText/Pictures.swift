@@ -8,7 +8,6 @@ package struct Picture {
     package var box: PageBox
     /// The pixels of its finest image in one of the page; 1 for outlines.
     package var density: Double
-    package var hasOutlines: Bool
 }
 
 /// Lengths are in points.
@@ -17,12 +16,6 @@ private enum Rules {
     static let cellSide: Double = 8
     /// The heights of legible letters.
     static let letterHeights: ClosedRange<Double> = 2.5...100
-    /// An image with fewer pixels in a point is a gradient or a fill.
-    static let leastDensity: Double = 0.4
-    /// Points of paths in a short word. A bullet, an arrow or a rounded box has fewer.
-    static let wordPointCount: Int = 24
-    /// A picture is at least so high and wide.
-    static let leastSide: Double = 5
     /// Around outlines. Recognition drops letters that touch the edge.
     static let margin: Double = 4
     /// Beyond this number, all pictures of a page are read as one.
@@ -39,20 +32,19 @@ extension PageDrawing {
 
     /// From top to bottom. They do not overlap.
     package var pictures: [Picture] {
-        guard hasAllMarks else { return [Picture(box: sheet, density: 1, hasOutlines: true)] }
+        guard hasAllMarks else { return [Picture(box: sheet, density: 1)] }
+        let candidates = marks.filter {
+            let isOfLetterHeight = Rules.letterHeights.contains(PageBox($0.box).height / point)
+            return $0.kind == PDF_MARK_IMAGE || $0.kind == PDF_MARK_OUTLINE && isOfLetterHeight
+        }
         var found: [Picture] = []
-        for cluster in clusters(of: marks.filter(mayShowLetters)) {
+        for cluster in clusters(of: candidates) {
             let box = cluster.reduce(PageBox(cluster[0].box)) { $0.union(PageBox($1.box)) }
-            let outlines = cluster.filter { $0.kind == PDF_MARK_OUTLINE }
-            let hasOutlines =
-                outlines.reduce(0) { $0 + Int($1.point_count) } >= Rules.wordPointCount && formWord(outlines)
+            let hasOutlines = formWord(cluster.filter { $0.kind == PDF_MARK_OUTLINE })
             let density = cluster.reduce(hasOutlines ? 1 : 0) { max($0, $1.density) }
             let margin = hasOutlines ? Rules.margin * point : 0
-            if density > 0, min(box.width, box.height) >= Rules.leastSide * point {
-                found.append(
-                    Picture(
-                        box: box.grown(margin, margin).intersection(sheet),
-                        density: density, hasOutlines: hasOutlines))
+            if density > 0 {
+                found.append(Picture(box: box.grown(margin, margin).intersection(sheet), density: density))
             }
         }
         var pictures: [Picture] = []
@@ -61,32 +53,20 @@ extension PageDrawing {
                 found.count > Rules.pictureLimit || $0.box.intersection(picture.box).area > 0
             }) {
                 let other = pictures.remove(at: index)
-                picture = Picture(
-                    box: picture.box.union(other.box), density: max(picture.density, other.density),
-                    hasOutlines: picture.hasOutlines || other.hasOutlines)
+                picture = Picture(box: picture.box.union(other.box), density: max(picture.density, other.density))
             }
             pictures.append(picture)
         }
         return pictures.filter { $0.box.area > 0 }.sorted { $0.box.top < $1.box.top }
     }
 
-    private func mayShowLetters(_ mark: pdf_mark) -> Bool {
-        let box = PageBox(mark.box)
-        return switch mark.kind {
-        case PDF_MARK_IMAGE: mark.density * point >= Rules.leastDensity
-        case PDF_MARK_OUTLINE: Rules.letterHeights.contains(box.height / point)
-        default: false
-        }
-    }
-
-    /// Whether some outlines are neighbours in a row or a column, as the letters of a word are.
+    /// Whether some outlines are neighbours in a row, as the letters of a word are.
     private func formWord(_ outlines: [pdf_mark]) -> Bool {
         let boxes = outlines.map { PageBox($0.box) }
         func follows(_ next: PageBox, _ last: PageBox) -> Bool {
             let (shared, size) = (last.grown(last.height, last.width).intersection(next), last.union(next))
-            let isInRow = 2 * shared.height > size.height && 2 * last.intersection(next).width < next.width
-            let isInColumn = 2 * shared.width > size.width && 2 * last.intersection(next).height < next.height
-            return shared.area > 0 && (isInRow || isInColumn)
+            let isLevel = shared.width > 0 && shared.height > size.height / 2
+            return isLevel && last.intersection(next).width < next.width / 2
         }
         return zip(boxes, boxes.dropFirst()).contains { follows($1, $0) }
     }

@@ -63,7 +63,9 @@ package struct SampleStrip {
     func readings(from read: [Word]) -> [Word?] {
         var readings = [Word?](repeating: nil, count: ends.count)
         for word in read {
-            let index = ends.firstIndex { word.box.middle.x < Double($0) } ?? ends.count - 1
+            // Tesseract may extend the box of a word over those that follow it.
+            let right = read.lazy.map(\.box.left).filter { $0 > word.box.left }.reduce(word.box.right, min)
+            let index = ends.firstIndex { (word.box.left + right) / 2 < Double($0) } ?? ends.count - 1
             var whole = word
             if let first = readings[index] {
                 (whole.text, whole.confidence) = (first.text + word.text, min(first.confidence, word.confidence))

@@ -42,7 +42,7 @@ package struct StrokeTest {
     package init(layer: [Line], on sheet: PageBox, grey: @escaping (_ x: Int, _ y: Int) -> Int) {
         (self.grey, self.sheet) = (grey, sheet)
         let dark = layer.count { line in line.words.first.flatMap { measure($0, line) }?.isOnDarkGround == true }
-        isNegative = 2 * dark > layer.count
+        isNegative = dark.isMost(of: layer.count)
     }
 
     /// Whether the strokes in the box of a word fit its length.

@@ -26,15 +26,11 @@ package enum Visibility: Sendable {
 private enum Rules {
     /// The share of a glyph's box that its clip must leave. A page that is drawn in bands cuts glyphs in two.
     static let unclippedShare: Double = 0.3
-    /// In ems: the height of most letters.
-    static let bodyHeight: Double = 0.6
     /// In ems: the width of a letter that a line can hide.
     static let narrowLetter: Double = 0.3
     /// Shares of a glyph's box: a solid mark hides it from the first, and any mark concerns it from the second.
     static let coveredShare: Double = 0.9
     static let touchedShare: Double = 0.1
-    /// In points. A line up to this width strikes text through without hiding it.
-    static let thinLine: Double = 1.6
     /// Of 255, in any channel: the difference that can be seen.
     static let contrast: Int = 12
     /// Colours up to this level are the same black. CMYK black is rendered as 35, and #333 as 51.
@@ -54,14 +50,16 @@ extension PageDrawing {
     /// Of each glyph, as far as it can be told without a rendering.
     package func visibility() -> [Visibility] {
         let thick = marks.indices.lazy.map { (index: $0, box: PageBox(marks[$0].box)) }.filter {
-            min($0.box.width, $0.box.height, marks[$0.index].line_width) > Rules.thinLine * point
+            min($0.box.width, $0.box.height, marks[$0.index].line_width) > Self.thinLine * point
         }
         let markGrid = BoxGrid(thick, on: sheet)
         let blocks = glyphs.indices.filter { shapes[Int(glyphs[$0].shape)].inkArea > Rules.blockArea }
         let blockGrid = BoxGrid(blocks.map { ($0, box(of: glyphs[$0])) }, on: sheet)
         return glyphs.indices.map { index in
             let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
-            guard !isClipped(glyph, in: box) else { return .clipped }
+            guard box.share(in: PageBox(glyph.clip).intersection(sheet)) >= Rules.unclippedShare else {
+                return .clipped
+            }
             guard glyph.paint != PDF_PAINT_NONE else { return .layer }
             let near = markGrid.indices(near: box)
             let verdict = visibility(of: glyph, in: box, among: near)
@@ -76,15 +74,6 @@ extension PageDrawing {
             }
             return (verdict == .shown || verdict == .uncertainGround) && meetsBlock ? .uncertain : verdict
         }
-    }
-
-    /// A clip that cuts off the foot of a line leaves its full stops readable from their neighbours.
-    private func isClipped(_ glyph: pdf_glyph, in box: PageBox) -> Bool {
-        let clip = PageBox(glyph.clip).intersection(sheet)
-        guard box.share(in: clip) < Rules.unclippedShare else { return false }
-        var body = shapes[Int(glyph.shape)].bounds
-        (body.top, body.bottom) = (-Rules.bodyHeight, 0)
-        return body.mapped(glyph.map).share(in: clip) < Rules.unclippedShare
     }
 
     private func visibility(of glyph: pdf_glyph, in box: PageBox, among near: [Int]) -> Visibility {

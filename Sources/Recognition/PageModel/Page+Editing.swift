@@ -20,6 +20,12 @@ extension Page {
         }
     }
 
+    /// Replaces or removes each word, in reading order, and tidies the page.
+    package mutating func replaceWords(_ replacement: (Word) -> Word?) {
+        changeLines { $0.words = $0.words.compactMap(replacement) }
+        tidy()
+    }
+
     /// Maps all coordinates, and tidies the page. A box becomes the one around its mapped corners. The heights of lines
     /// stay as they are.
     package mutating func move(_ moved: (PagePoint) -> PagePoint) {

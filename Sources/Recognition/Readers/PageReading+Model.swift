@@ -7,6 +7,7 @@ import PageModel
 
 extension PageReading {
     /// Makes this the text of a page. Its words get the engine's own boxes, or else those of the words that they replace.
+    /// A PDF's own text, such as a footer on its scan, stays and comes last.
     ///
     /// - Parameter page: has the confidence of this reading already, which the words without one of their own take.
     package func replaceText(of page: inout PageResult, engine: String) {
@@ -15,7 +16,14 @@ extension PageReading {
         (page.text, page.model) = (text + "\n", [])
         guard var stored = earlier else { return }
         var words = Page(text: text, source: .fallback(engine), confidence: page.confidence ?? 0)
-        words.locate(on: located(on: stored.page, engine: engine) ?? stored.page)
+        var (scan, native): (Page, Page) = (stored.page, stored.page)
+        scan.replaceWords { $0.source == .nativeText ? nil : $0 }
+        native.replaceWords { $0.source == .nativeText ? $0 : nil }
+        words.locate(on: located(on: scan, engine: engine) ?? scan)
+        if !native.words.isEmpty {
+            words.regions += native.regions.filter(\.hasWords)
+            (page.text, page.wordCount, page.notes.textOrigin) = (words.text, words.words.count, .mixed)
+        }
         words.warnings = stored.page.warnings.filter { $0 != .unreadInk }
         stored.page = words
         page.model = stored.encode(text: page.text) ?? []

@@ -10,7 +10,10 @@ import Readers
 extension PageResult {
     /// Gives the page a `FallbackRequest` if it needs one.
     mutating func requestFallback() {
-        if needsFallback { notes.fallbackRequest = FallbackRequest(certainWords: TextChoice.certain(content.words)) }
+        guard needsFallback else { return }
+        // The engine's picture lacks the text that a PDF draws on top of its scan.
+        let words: [Word] = content.words.filter { $0.source != .nativeText }
+        notes.fallbackRequest = FallbackRequest(certainWords: TextChoice.certain(words))
     }
 }
 

@@ -84,7 +84,6 @@ typedef struct pdf_mark {
     uint32_t colour;
     /// It hides everything in its box.
     bool is_solid;
-    int point_count;
     /// Of a stroke. That of any other mark is very large.
     double line_width;
     /// Of an image: its pixels in one of the page.

@@ -22,6 +22,6 @@ extension ErrorModel {
         return ErrorEstimate(
             rate: max((misread + others) / Float(words.count + lostCount), scan?.rate ?? 0),
             cause: others > misread ? .existingText : scan?.cause ?? .words,
-            evidence: read.count == words.count ? scan?.evidence ?? [] : [])
+            evidence: scan?.evidence ?? [])
     }
 }

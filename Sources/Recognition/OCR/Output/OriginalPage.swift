@@ -4,8 +4,12 @@ import CImages
 import ClusterModel
 
 extension PageResult {
-    /// Whether a fallback engine should reread the page. None is asked about a page that has text of its own.
-    package var needsFallback: Bool { notes.textOrigin == nil && PageThreshold.review.selects(self) }
+    /// Whether a fallback engine should reread the page. Of a page with text of its own, it rereads only a scan under
+    /// that text, and none whose OCR layer is kept.
+    package var needsFallback: Bool {
+        let hasScan: Bool = notes.hasUnreadInk || notes.estimate?.evidence.isEmpty == false
+        return (notes.textOrigin == nil || notes.textOrigin != .kept && hasScan) && PageThreshold.review.selects(self)
+    }
 }
 
 /// The pixels of a page, kept while Tesseract uses its own.

@@ -33,8 +33,11 @@ final class PDFDocument {
         var region: pdf_region { region(sheet) }
 
         /// The whole pixels around a part of the page, in a rendering that is `scale` times as large.
-        func region(_ box: PageBox, scale: Double = 1) -> pdf_region {
+        ///
+        /// - Parameter hasHardEdges: leaves paths unsmoothed, which is several times faster.
+        func region(_ box: PageBox, scale: Double = 1, hasHardEdges: Bool = false) -> pdf_region {
             var region = pdf_region()
+            region.has_hard_edges = hasHardEdges
             (region.dpi, region.left, region.top) = (
                 unitResolution * scale, Int32(box.left * scale), Int32(box.top * scale)
             )

@@ -8,13 +8,10 @@ import PageModel
 
 /// A page of a PDF that has text. All boxes are in the pixels of `rendering`.
 struct PDFPage {
-    /// Glyphs whose visibility is uncertain are compared at this resolution, in pixels per inch, unless they lie within
-    /// so few pixels of the page.
-    private static let comparedResolution: Double = 150
+    /// In pixels. Glyphs whose visibility is uncertain are compared at a coarse resolution if they lie in a larger area.
     private static let finelyComparedArea: Double = 200_000
-    /// The bounds of the resolution at which a picture is rendered. Below the last, it is enlarged afterwards.
-    private static let pictureResolutions: ClosedRange<Double> = 72...1_200
-    private static let coarseResolution: Double = 190
+    /// In pixels per inch. No picture is rendered more finely.
+    private static let finestResolution: Double = 1_200
     /// In pixels. A larger picture is read at no more than the page's own resolution.
     private static let finePictureArea: Double = 2e6
 
@@ -47,9 +44,9 @@ struct PDFPage {
         drawing = PageDrawing(drawn, sheet: rendering.sheet, resolution: rendering.resolution)
         var visibility = drawing.visibility()
         if let area = drawing.uncertainArea(visibility) {
-            let scale = area.area < Self.finelyComparedArea ? 1 : min(Self.comparedResolution / rendering.resolution, 1)
-            var region = rendering.region(area, scale: scale)
-            region.has_hard_edges = true
+            let scale =
+                area.area < Self.finelyComparedArea ? 1 : min(PDFDocument.coarseResolution / rendering.resolution, 1)
+            let region = rendering.region(area, scale: scale, hasHardEdges: true)
             drawing.resolve(
                 &visibility,
                 ground: try source.colours(region, omitting: drawing.omissions(visibility, where: \.isUncertain)),
@@ -86,16 +83,12 @@ struct PDFPage {
     func render(_ picture: Picture, toPicture: inout PageMap, limits: RecognitionLimits) throws(Failure) -> DecodedPage
     {
         let greatest = rendering.resolution * max((Self.finePictureArea / picture.box.area).squareRoot(), 1)
-        let own = max(picture.density * rendering.resolution, Self.pictureResolutions.lowerBound)
-        let resolution = min(own, Self.pictureResolutions.upperBound, greatest)
-        var region = rendering.region(picture.box, scale: resolution / rendering.resolution)
-        // Smoothing does nothing for an image, and makes poppler several times slower.
-        region.has_hard_edges = !picture.hasOutlines
+        let resolution = min(picture.density * rendering.resolution, Self.finestResolution, greatest)
+        let region = rendering.region(picture.box, scale: resolution / rendering.resolution, hasHardEdges: true)
         toPicture = Self.map(to: region, scale: resolution / rendering.resolution)
-        // Tesseract takes small print for noise if it knows how fine the picture is.
-        let image = try source.grey(region, resolution: min(resolution, rendering.resolution), omitting: shownGlyphs)
+        let image = try source.grey(region, resolution: resolution, omitting: shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
-        if resolution < Self.coarseResolution { try page.enlarge(limits: limits) }
+        if resolution < PDFDocument.coarseResolution { try page.enlarge(limits: limits) }
         return page
     }
 

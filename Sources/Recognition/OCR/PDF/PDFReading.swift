@@ -9,6 +9,9 @@ import PageModel
 
 /// The state of one page while it is read.
 struct PDFReading {
+    /// The word error rate of a page whose scan has about ten times the text that was found.
+    private static let unreadScanRate: Float = 0.9
+
     let number: Int
     let document: PDFDocument
     let job: PageJob
@@ -18,6 +21,8 @@ struct PDFReading {
     var layer: [Line]
     var remarks: PDFRemarks = PDFRemarks()
     var pageLayer: PageLayer
+    /// Whether its text lies on a scan that gave few words, although it has far more writing.
+    var hasUnreadScan: Bool = false
 
     var keepsLayer: Bool { job.profile.existingText == .keep }
 }
@@ -40,11 +45,6 @@ extension PDFReading {
         guard keepsLayer, !layer.isEmpty else { return true }
         let own = mapped(layer, to: page.geometry(.source))
         return page.withStrokeTest(of: []) { $0.hasMoreText(than: own) }
-    }
-
-    /// Whether a scan that gave few words has far more writing than the lines of the PDF on it.
-    func isMostlyUnread(_ page: borrowing DecodedPage, beside own: [Line]) -> Bool {
-        page.withStrokeTest(of: []) { $0.dwarfs(own) }
     }
 
     /// Whether the searchable PDF will lose the layer. Painted glyphs can go only together with all others of their kind.
@@ -94,13 +94,12 @@ extension PDFReading {
             }
         }
         remarks.compareAnnotations(ofPage: number, in: document, with: scanned.page)
+        scanned.notes.estimate?.rate *= 1 - (remarks.layers.first?.resolvedShare ?? 0)
         remarks.apply(to: &scanned.page, &scanned.notes)
         return scanned.read(layer: pageLayer)
     }
 
     /// The result of a page that is mostly text.
-    ///
-    /// - Parameter given: has an estimate only if that text lies on a scan which was not read.
     mutating func finish(adding added: [Region], notes given: PageNotes, findings: PageFindings?, _ engine: Engine)
         -> ReadPage
     {
@@ -129,7 +128,10 @@ extension PDFReading {
         page = PageLayout.arrange(nativeText: page, rules: rules, mode: engine.layoutMode(job.profile))
         for table in added where table.isCredibleTable { page.insert(table.mapped(turn)) }
         var notes = given
-        if notes.estimate != nil { page.warnings.append(.unreadInk) }
+        if hasUnreadScan {
+            notes.estimate = ErrorEstimate(rate: Self.unreadScanRate, cause: .ink)
+            page.warnings.append(.unreadInk)
+        }
         remarks.compareAnnotations(ofPage: number, in: document, with: page)
         remarks.apply(to: &page, &notes)
         return ReadPage(page, geometry: geometry, layer: pageLayer, findings: findings, notes: notes)
@@ -144,7 +146,8 @@ extension Engine {
 }
 
 extension DecodedPage {
-    fileprivate func withStrokeTest<Value>(of layer: [Line], _ body: (StrokeTest) -> Value) -> Value {
+    /// Calls `body` with a test of these pixels, on which the lines of a layer lie.
+    func withStrokeTest<Value>(of layer: [Line], _ body: (StrokeTest) -> Value) -> Value {
         let sheet = PageBox(left: 0, top: 0, right: Double(width), bottom: Double(height))
         return body(
             StrokeTest(layer: layer, on: sheet) { [image] in

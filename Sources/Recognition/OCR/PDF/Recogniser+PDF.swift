@@ -14,8 +14,6 @@ extension Recogniser {
     /// A picture up to this height is read as one block, because layout analysis drops its single characters.
     private static let blockInches: Double = 1.2
     private static let blockMode: Int = 6
-    /// The word error rate of a page whose scan has about ten times the text that was found.
-    private static let unreadScanRate: Float = 0.9
 
     /// Reads a page of a PDF, counted from 1.
     ///
@@ -71,11 +69,14 @@ extension Recogniser {
         (reading.shown, reading.remarks.text) = (reading.drawn.text.shown, reading.drawn.text.counts)
         var notes = PageNotes()
         var added: [Region] = []
+        var original: OriginalPage?
         if reading.drawn.drawing.imageShare >= Self.scanShare || reading.shown.isEmpty && !reading.keepsLayer {
             var page = try reading.document.render(
                 page: reading.number, withoutTextOf: reading.drawn, limits: job.limits)
             notes.damage = page.damage
             if reading.needsRecognition(of: page) {
+                // Before recognition turns it, because text that outweighs its scan stays as the page shows it.
+                original = keepsPicture ? OriginalPage(page) : nil
                 var scanned = try scan(&page, job, keepsPixels: true, keepsPicture: keepsPicture, used: used)
                 let reader = try self.engine(for: scanned.language, in: job.directory)
                 let toScan = reading.map(to: scanned.geometry)
@@ -84,17 +85,17 @@ extension Recogniser {
                 if scanned.page.words.count >= own.reduce(0, { $0 + $1.words.count }) {
                     return reading.finish(scanned, adding: own)
                 }
-                if reading.isMostlyUnread(page, beside: own) {
-                    notes.estimate = ErrorEstimate(rate: Self.unreadScanRate, cause: .ink)
-                }
-                reading.remarks.omittedCount += scanned.page.removeNoise(model: reader.knowledge)
+                reading.hasUnreadScan = page.withStrokeTest(of: []) { $0.dwarfs(own) }
+                reading.remarks.omitted += scanned.page.removeNoise(model: reader.knowledge)
                 added = scanned.page.regions(adding: own.filter(\.isOfLayer), by: toScan(.init(x: 0, y: 0)).inverse)
             }
         } else {
             added = try readPictures(of: &reading, with: engine, notes: &notes)
         }
         let findings = isAutomatic ? PageFindings(language: language.isFound ? language.name : nil) : nil
-        return reading.finish(adding: added, notes: notes, findings: findings, engine)
+        var read = reading.finish(adding: added, notes: notes, findings: findings, engine)
+        read.original = original
+        return read
     }
 
     /// Returns what was read in the pictures of a page, in the pixels of its rendering.
@@ -126,7 +127,7 @@ extension Recogniser {
                 : scan(&pixels, job, keepsPixels: true, keepsPicture: false) { _ in }.page
             let map = toPicture.then(pixels.inFile.left.inverse)
             let own = reading.merge(&page, of: pixels, layer: layer, map: { _ in map }, engine)
-            reading.remarks.omittedCount += page.removeNoise(model: engine.knowledge)
+            reading.remarks.omitted += page.removeNoise(model: engine.knowledge)
             regions += page.regions(adding: own.filter(\.isOfLayer), by: map.inverse)
         }
         if complaint != nil || drawn.drawing.imageShare > 0 {
