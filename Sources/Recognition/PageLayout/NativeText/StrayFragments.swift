@@ -4,6 +4,9 @@
 import PageModel
 
 struct StrayFragments: LayoutStage {
+    /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
+    private static let sizeRatio: Double = 2
+
     func apply(to page: Page, _ context: LayoutContext) -> Page {
         page.replacingText(in: context.frame) { phrases in
             var rows = DisjointSets(count: phrases.count)
@@ -19,7 +22,9 @@ struct StrayFragments: LayoutStage {
     }
 
     private func touches(_ left: Phrase, _ right: Phrase, _ rules: DrawnRules) -> Bool {
-        guard right.box.left - left.box.right < Phrase.space * min(left.size, right.size) else { return false }
+        let (smaller, larger): (Double, Double) = (min(left.size, right.size), max(left.size, right.size))
+        guard larger < Self.sizeRatio * smaller else { return false }
+        guard right.box.left - left.box.right < Phrase.space * smaller else { return false }
         let isAcrossGutter: Bool = rules.divide(left.box.right, from: right.box.left, at: right.box.middle.y)
         return !isAcrossGutter && !left.isOverprinted(by: right)
     }
