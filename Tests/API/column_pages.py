@@ -79,6 +79,19 @@ class ColumnPage:
             self.y -= LEADING
         return cells
 
+    def scribble(self, rows: int) -> None:
+        """Lines of loops, as large as handwriting."""
+        for _ in range(rows):
+            self.y -= 26
+            x = float(MARGIN)
+            while x < self.width - 80:
+                self.drawing.append(f"0.7 w {x:.1f} {self.y:.1f} m")
+                for _ in range(self.chance.randint(3, 7)):
+                    top, x = self.y + self.chance.choice([9, 11, 26]), x + 7
+                    self.drawing.append(f"{x + 4:.1f} {top:.1f} {x - 6:.1f} {top:.1f} {x:.1f} {self.y:.1f} c")
+                self.drawing.append("S")
+                x += 10
+
     def document(self) -> bytes:
         """The page with its text."""
         return pdf(" ".join(self.drawing), size=f"{self.width} {self.height}", font="Courier")

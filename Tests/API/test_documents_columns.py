@@ -74,3 +74,16 @@ class ColumnTests(DocumentTest):
     def test_one_block_is_read_across_if_the_job_says_so(self) -> None:
         scan = self.write("in.png", newspaper().scan())
         self.assertNotIn('"region"', self.ocr("run", scan, *BETTER, "--psm", "6", "--format", "words").stdout)
+
+    def test_handwriting_below_print_is_listed_for_review_and_a_signature_is_not(self) -> None:
+        for name, count, width in (("letter", 6, 400), ("signed", 1, 130)):
+            page = ColumnPage(4, 400, 300)
+            page.columns("prose", [1], 6, 0, False)
+            page.width = width
+            page.scribble(count)
+            page.width = 400
+            self.write(f"in/{name}.png", page.scan())
+        for quality in ("plain", "better"):
+            self.batch[1] += quality
+            rows = self.rows("in", "--quality", quality)
+            self.assertEqual([row.get("unread_ink", False) for row in rows], [True, False], quality)

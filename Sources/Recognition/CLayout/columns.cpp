@@ -12,6 +12,10 @@ namespace {
 
 // Rules closer together are one double rule.
 constexpr double narrowest_column = 1.2;
+// The rules of one table end this close to each other.
+constexpr double end_tolerance = 2;
+// Text this close behind a rule is not in an empty column.
+constexpr double text_reach = 4;
 
 Area extent_of(const std::vector<Row> &rows) {
     Area extent = rows[0].phrases[0];
@@ -71,6 +75,32 @@ std::vector<Separator> ocr::separators_of(const std::vector<Row> &rows, const In
     }
     std::sort(separators.begin(), separators.end(), [&](const Separator &a, const Separator &b) { return a.line.at(y) < b.line.at(y); });
     return separators;
+}
+
+std::pair<int, int> ocr::empty_columns_beside(const Area &text, const Ink &ink) {
+    const std::vector<Separator> inner = drawn_separators(text, ink);
+    if (inner.size() < 2) return {0, 0};
+    const double reach = text_reach * ink.size, y = text.middle().y;
+    const auto is_near = [&](double a, double b) { return std::fabs(a - b) < end_tolerance * ink.size; };
+    int counts[2] = {0, 0};
+    bool is_framed[2] = {false, false};
+    for (const Separator &rule : drawn_separators({-HUGE_VAL, text.top, HUGE_VAL, text.bottom}, ink)) {
+        const double x = rule.line.at(y);
+        const bool is_right = x > text.right;
+        // Edges and folds of the paper end elsewhere, and a rule between the columns of the page has text behind it.
+        const auto is_alike = [&](const Separator &other) { return is_near(other.line.begin, rule.line.begin) && is_near(other.line.end, rule.line.end); };
+        if (text.contains({x, y}) || std::none_of(inner.begin(), inner.end(), is_alike)) continue;
+        const Area behind{is_right ? x : x - reach, text.top, is_right ? x + reach : x, text.bottom};
+        const auto is_behind = [&](const Piece &piece) { return !piece.is_mark && behind.contains(piece.middle()); };
+        if (static_cast<double>(std::count_if(ink.pieces.begin(), ink.pieces.end(), is_behind)) > text.height() / reach) continue;
+        counts[is_right] += 1;
+        is_framed[is_right] |= std::any_of(ink.horizontal_rules.begin(), ink.horizontal_rules.end(), [&](const Rule &across) {
+            return is_near(is_right ? across.end : across.begin, x) && across.at(x) > rule.line.begin - reach && across.at(x) < rule.line.end + reach;
+        });
+    }
+    // A table without a frame on one side has none on the other, so a column follows its outermost rule.
+    const auto columns = [&](int side) { return std::max(0, counts[side] - (is_framed[side] || counts[1 - side] > 0 ? 1 : 0)); };
+    return {columns(0), columns(1)};
 }
 
 std::vector<Phrase> ocr::cells_of(const Row &row, const std::vector<Separator> &separators, double size) {

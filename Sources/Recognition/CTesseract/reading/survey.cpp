@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 
+#include "layout/columns.h"
 #include "layout/flattening.h"
 #include "text/letters.h"
 
@@ -84,9 +85,9 @@ bool is_readable(const Paragraph &cell) {
     return letters > 0 && sureness.confidence() >= cell_confidence;
 }
 
-// Leaves out the columns of specks beside the table, and gives the area of the others.
-// The cells of a right-to-left script are numbered from the right.
-Area trim(Block &block, const Table &table) {
+// Leaves out the columns of specks beside the table, and gives the area of the others. Ruled columns count even if they are empty, so
+// that all pages of a register have the same. The cells of a right-to-left script are numbered from the right.
+Area trim(Block &block, const Table &table, const Ink &ink) {
     std::vector<int> balance(block.column_count + 1);
     int right_to_left = 0;
     for (const Paragraph &cell : block.paragraphs) {
@@ -110,8 +111,9 @@ Area trim(Block &block, const Table &table) {
             if (!cell.lines[line].words.empty()) area = area.united(table.rows[cell.row - 1][cell.column - 1][line]);
         }
     }
-    for (Paragraph &cell : block.paragraphs) cell.column = 1 + (right_to_left > 0 ? last - cell.column : cell.column - first);
-    block.column_count = last - first + 1;
+    const auto [before, after] = empty_columns_beside(area, ink);
+    for (Paragraph &cell : block.paragraphs) cell.column = 1 + (right_to_left > 0 ? after + last - cell.column : before + cell.column - first);
+    block.column_count = before + last - first + 1 + after;
     std::sort(block.paragraphs.begin(), block.paragraphs.end(), [](const Paragraph &a, const Paragraph &b) {
         return std::pair{a.row, a.column} < std::pair{b.row, b.column};
     });
@@ -318,7 +320,7 @@ void ocr_survey::read_tables(StripReader &reader) {
     }
     for (const Table &table : found) {
         PageText text{{std::move(blocks[&table - found.data()])}};
-        const Area area = trim(text.blocks[0], table);
+        const Area area = trim(text.blocks[0], table, ink);
         text.tidy();
         if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, !regions.labels.empty(), has_dense_table ? dense_confidence : table_confidence)) continue;
         if (rest == nullptr) rest = owned(pixCopy(nullptr, flat.get()));
