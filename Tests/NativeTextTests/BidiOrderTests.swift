@@ -1,10 +1,11 @@
 // Numbers in right-to-left lines keep their value.
 
+import TestHarness
 import Testing
 
 @testable import NativeText
 
-@Suite struct BidiOrderTests {
+@Suite(.computes) struct BidiOrderTests {
     @Test("a number keeps its groups and signs", arguments: ["1 250 000", "-3.5", "+7", "40%"])
     func numbers(number: String) {
         let shown = Array("\u{5D2}\u{5D1} \(number) \u{5D1}\u{5D0}".unicodeScalars)

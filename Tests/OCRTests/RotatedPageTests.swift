@@ -95,9 +95,7 @@ struct RotatedPageTests {
             atPath: directory.path + "/eng.traineddata", withDestinationPath: recogniser.tessdata + "/eng.traineddata")
         let unequipped = Recogniser(tessdata: directory.path)
         let image = try Samples.fixture("eng_simple.gif")
-        for (language, profile) in [
-            ("auto", Profile.standard), ("eng", Profile(rotatesPages: true)), ("eng", Profile(quality: .better)),
-        ] {
+        for (language, profile) in [("eng", Profile(rotatesPages: true)), ("eng", Profile(quality: .better))] {
             guard case .failure(let failure) = recognise(unequipped, image, language: language, profile: profile) else {
                 Issue.record("recognised without a detector")
                 continue

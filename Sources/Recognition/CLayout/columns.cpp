@@ -10,6 +10,8 @@ using namespace ocr;
 
 namespace {
 
+// Of the rows, so many may cross a gutter: headers and overlong entries.
+constexpr double crossing_share = 0.1;
 // Rules closer together are one double rule.
 constexpr double narrowest_column = 1.2;
 // The rules of one table end this close to each other.
@@ -46,15 +48,32 @@ std::vector<Separator> drawn_separators(const Area &extent, const Ink &ink) {
     return separators;
 }
 
-// The horizontal extents of all phrases, from left to right. Rows of one phrase may be headings, and do not count.
-std::vector<std::pair<double, double>> spans_of(const std::vector<Row> &rows) {
-    std::vector<std::pair<double, double>> spans;
+// The number of rows with text at each step from the left edge. Rows of one phrase may be headings, and do not count.
+std::vector<int> coverage_of(const std::vector<Row> &rows, const Area &extent, double step) {
+    std::vector<int> coverage(static_cast<size_t>(extent.width() / step) + 1);
     for (const Row &row : rows) {
         if (row.phrases.size() <= 1) continue;
-        for (const Phrase &phrase : row.phrases) spans.emplace_back(phrase.left, phrase.right);
+        for (const Phrase &phrase : row.phrases) {
+            const auto last = static_cast<size_t>((phrase.right - extent.left) / step);
+            for (auto index = static_cast<size_t>((phrase.left - extent.left) / step); index <= last; index++) coverage[index] += 1;
+        }
     }
-    std::sort(spans.begin(), spans.end());
-    return spans;
+    return coverage;
+}
+
+// Adds a separator for each gutter in `begin..<end` that at most `allowed` rows cross and that has more text on both sides.
+void add_gutters(
+    const std::vector<int> &coverage, int begin, int end, int allowed, int least_width, std::vector<int> &places) {
+    for (int left = begin, right = begin; left < end; left = right + 1) {
+        for (right = left; right < end && coverage[right] <= allowed;) right++;
+        if (left == begin || right == end || right - left < least_width) continue;
+        // The last of the emptiest places: most columns are aligned at their left edge, and overflow to the right.
+        int best = left;
+        for (int index = left; index <= right - least_width / 2; index++) best = coverage[index] <= coverage[best] ? index : best;
+        int first = best;
+        while (first > left && coverage[first - 1] == coverage[best]) first--;
+        places.push_back(coverage[best] == 0 ? (first + best) / 2 : best);
+    }
 }
 
 }  // namespace
@@ -62,18 +81,31 @@ std::vector<std::pair<double, double>> spans_of(const std::vector<Row> &rows) {
 std::vector<Separator> ocr::separators_of(const std::vector<Row> &rows, const Ink &ink) {
     const Area extent = extent_of(rows);
     std::vector<Separator> separators = drawn_separators(extent, ink);
-    const double y = extent.middle().y;
-    double edge = -HUGE_VAL;
-    for (const std::pair<double, double> &span : spans_of(rows)) {
-        const auto is_in_gap = [&](const Separator &rule) { return rule.line.at(y) >= edge && rule.line.at(y) <= span.first; };
-        const bool is_gutter = edge > -HUGE_VAL && span.first - edge >= least_gutter * ink.size;
-        if (is_gutter && std::none_of(separators.begin(), separators.end(), is_in_gap)) {
-            const double x = (edge + span.first - least_gutter * ink.size / 2) / 2;
-            separators.push_back({{extent.top, extent.bottom, x, x}, false});
-        }
-        edge = std::max(edge, span.second);
+    const double step = ink.size / 10, y = extent.middle().y;
+    const std::vector<int> coverage = coverage_of(rows, extent, step);
+    const auto split_count = std::count_if(rows.begin(), rows.end(), [](const Row &row) { return row.phrases.size() > 1; });
+    const int allowed = static_cast<int>(crossing_share * static_cast<double>(split_count) + 0.4);
+    // Between rules, columns of digits leave narrow gutters inside a cell.
+    const int least_width = static_cast<int>((separators.size() > 1 ? 2 * least_gutter : least_gutter) * ink.size / step);
+    // Gutters are sought between the rules, so that a rule's own gutter does not count again.
+    std::vector<int> bounds{0}, places;
+    const int count = static_cast<int>(coverage.size());
+    for (const Separator &rule : separators) bounds.push_back(std::clamp(static_cast<int>((rule.line.at(y) - extent.left) / step), 0, count));
+    bounds.push_back(count);
+    for (size_t index = 1; index < bounds.size(); index++) add_gutters(coverage, bounds[index - 1], bounds[index], allowed, least_width, places);
+    for (const int place : places) {
+        const double x = extent.left + (place + 0.5) * step;
+        separators.push_back({{extent.top, extent.bottom, x, x}, false});
     }
     std::sort(separators.begin(), separators.end(), [&](const Separator &a, const Separator &b) { return a.line.at(y) < b.line.at(y); });
+    // Only two rules make a column that is always empty.
+    for (size_t column = separators.size() + 1; column-- > 0;) {
+        const auto is_used = [&](const Row &row) { return !cells_of(row, separators, ink.size)[column].pieces.empty(); };
+        const size_t spare = column < separators.size() && !separators[column].is_drawn ? column : column - 1;
+        if (spare < separators.size() && !separators[spare].is_drawn && std::none_of(rows.begin(), rows.end(), is_used)) {
+            separators.erase(separators.begin() + static_cast<long>(spare));
+        }
+    }
     return separators;
 }
 
@@ -101,6 +133,16 @@ std::pair<int, int> ocr::empty_columns_beside(const Area &text, const Ink &ink) 
     // A table without a frame on one side has none on the other, so a column follows its outermost rule.
     const auto columns = [&](int side) { return std::max(0, counts[side] - (is_framed[side] || counts[1 - side] > 0 ? 1 : 0)); };
     return {columns(0), columns(1)};
+}
+
+bool ocr::spans(const Row &row, const std::vector<Separator> &separators, double size) {
+    for (const Separator &separator : separators) {
+        const double x = separator.line.at(row.middle);
+        for (const Phrase &phrase : row.phrases) {
+            if (phrase.left < x - size && phrase.right > x + size) return true;
+        }
+    }
+    return false;
 }
 
 std::vector<Phrase> ocr::cells_of(const Row &row, const std::vector<Separator> &separators, double size) {

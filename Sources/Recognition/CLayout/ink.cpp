@@ -28,12 +28,16 @@ constexpr int largest_body_share = 30, largest_body_letter = 60;
 constexpr double letter_slenderness = 3, smallest_typical = 0.6, largest_typical = 2;
 // Pixels. From these heights of capitals, rules are sought in a copy of half and of a quarter the size, which is faster.
 constexpr double half_copy_size = 20, quarter_copy_size = 48;
-// Smaller pieces are dust.
-constexpr double smallest_piece = 0.09;
+// Smaller pieces are dust, and wider ones are frames or pictures.
+constexpr double smallest_piece = 0.09, widest_piece = 14;
 // Shorter lines may be the serifs of a word, or a dash.
 constexpr double least_horizontal_rule = 5;
-// Of the length of a rule, so much has paper beside it. Stems that line up have less.
-constexpr double clear_share = 0.6;
+// A thin line of this length is a rule, even if it bends away from a straight one.
+constexpr double surest_rule = 36;
+// Of the length of a rule, so much has ink, and so much paper on one side and on both. Stems that line up have less.
+constexpr double inked_share = 0.92, clear_side_share = 0.7, clear_share = 0.6;
+// Parts of one broken rule are at most this far apart.
+constexpr double rule_gap = 3;
 // Strokes are longer than letters that touch, and at most this thick, a horizontal one twice. A part of this length is straight.
 constexpr double least_stroke = 8, thickest_stroke = 0.6, stroke_part = 4;
 // Of their length, so much is black.
@@ -141,22 +145,26 @@ Rule fitted(Pix *pixels, const Rectangle &box, int factor, bool is_vertical, con
 }
 
 // Whether a line of a thickness in pixels is drawn as such, and is no chance alignment of letters or hatching.
-bool is_drawn(const Rule &rule, double thickness, bool is_vertical, const Ink &ink) {
+bool is_drawn(const Rule &rule, double thickness, bool is_vertical, Pix *faint, const Ink &ink) {
     const int core = static_cast<int>(thickness / 2 + 1), flank = core + std::max(static_cast<int>(rule_margin * ink.size), 2);
-    Pix *black = ink.black.get();
-    const auto has_ink = [&](Point middle, int from, int to) {
+    const auto has_ink = [&](Pix *pix, Point middle, int from, int to) {
         for (int offset = from; offset <= to; offset++) {
             const int x = static_cast<int>(middle.x) + (is_vertical ? offset : 0), y = static_cast<int>(middle.y) + (is_vertical ? 0 : offset);
-            if (x >= 0 && y >= 0 && x < pixGetWidth(black) && y < pixGetHeight(black) && GET_DATA_BIT(row_of(black, y), x)) return true;
+            if (x >= 0 && y >= 0 && x < pixGetWidth(pix) && y < pixGetHeight(pix) && GET_DATA_BIT(row_of(pix, y), x)) return true;
         }
         return false;
     };
-    double clear = 0;
+    if (rule.length() > surest_rule * ink.size && thickness < thickest_rule * ink.size / 2) return true;
+    double inked = 0, clear[2] = {};
     for (double along = rule.begin; along < rule.end; along++) {
         const Point middle = ink.on_page(is_vertical ? Point{rule.at(along), along} : Point{along, rule.at(along)});
-        clear += !has_ink(middle, -flank, -core - 1) + !has_ink(middle, core + 1, flank);
+        inked += has_ink(faint, middle, -core, core);
+        clear[0] += !has_ink(ink.black.get(), middle, -flank, -core - 1);
+        clear[1] += !has_ink(ink.black.get(), middle, core + 1, flank);
     }
-    return clear / 2 >= clear_share * rule.length();
+    const bool has_clear_side = std::max(clear[0], clear[1]) >= clear_side_share * rule.length();
+    const bool is_clear = has_clear_side && (clear[0] + clear[1]) / 2 >= clear_share * rule.length();
+    return is_clear && inked >= inked_share * rule.length();
 }
 
 std::vector<Rule> merged(std::vector<Rule> parts, double size) {
@@ -164,7 +172,7 @@ std::vector<Rule> merged(std::vector<Rule> parts, double size) {
     std::vector<Rule> rules;
     for (const Rule &part : parts) {
         const auto continued = std::find_if(rules.begin(), rules.end(), [&](const Rule &rule) {
-            return part.begin - rule.end < widest_gap * size
+            return part.begin - rule.end < rule_gap * size
                 && std::fabs(rule.at(std::min(part.begin, rule.end)) - part.at_begin) < level_tolerance * size;
         });
         if (continued == rules.end()) {
@@ -200,9 +208,9 @@ void add_vertical_stroke(Pix *pixels, const Rectangle &box, int factor, Ink &ink
     }
 }
 
-// The rules of one direction in `small`, which is `factor` times smaller than the page. Paints them into `mask`.
+// The rules of one direction in `small`, which is `factor` times smaller than `faint`. Paints them into `mask`.
 // Adds the strokes to `ink`.
-std::vector<Rule> rules_in(Pix *small, int factor, bool is_vertical, Ink &ink, Pix *mask) {
+std::vector<Rule> rules_in(Pix *faint, Pix *small, int factor, bool is_vertical, Ink &ink, Pix *mask) {
     const double size = ink.size / factor;
     const int length = static_cast<int>((is_vertical ? highest_letter : least_horizontal_rule) * size);
     const auto sheared = [&](Pix *pix, double sign) {
@@ -234,7 +242,7 @@ std::vector<Rule> rules_in(Pix *small, int factor, bool is_vertical, Ink &ink, P
         const Rectangle box{x, y, x + across, y + down};
         const Rule rule = fitted(pixels.get(), box, factor, is_vertical, ink);
         if (rule.length() < 1) continue;
-        const bool is_rule = is_thin && is_drawn(rule, factor * thickness, is_vertical, ink);
+        const bool is_rule = is_thin && is_drawn(rule, factor * thickness, is_vertical, faint, ink);
         const bool is_stroke = is_rule || (may_be_stroke && is_solid(pixels.get(), box, factor, is_vertical, ink));
         if (is_stroke && is_vertical) {
             add_vertical_stroke(pixels.get(), box, factor, ink);
@@ -258,8 +266,8 @@ void find_rules(Pix *faint, Ink &ink) {
     const int factor = copy_factor(ink.size);
     const PixOwner small = owned(factor == 1 ? pixClone(faint) : pixReduceRankBinaryCascade(faint, 1, factor == 4 ? 1 : 0, 0, 0));
     const PixOwner mask = owned(pixCreateTemplate(small.get()));
-    ink.vertical_rules = rules_in(small.get(), factor, true, ink, mask.get());
-    ink.horizontal_rules = rules_in(small.get(), factor, false, ink, mask.get());
+    ink.vertical_rules = rules_in(faint, small.get(), factor, true, ink, mask.get());
+    ink.horizontal_rules = rules_in(faint, small.get(), factor, false, ink, mask.get());
     ink.horizontal_strokes = merged(std::move(ink.horizontal_strokes), ink.size);
     if (ink.vertical_rules.empty() && ink.horizontal_rules.empty()) return;
     ink.rule_pixels = owned(pixExpandBinaryPower2(mask.get(), factor));
@@ -272,7 +280,7 @@ void add_pieces(const std::vector<Rectangle> &boxes, Ink &ink) {
         if (std::max(width, height) < smallest_piece * ink.size) continue;
         const Point middle = ink.level(box.middle());
         const Area area{middle.x - width / 2, middle.y - height / 2, middle.x + width / 2, middle.y + height / 2};
-        if (height > highest_letter * ink.size || width > longest_word * ink.size) {
+        if (height > highest_letter * ink.size || width > widest_piece * ink.size) {
             ink.large_pieces.push_back(area);
         } else {
             ink.pieces.push_back({area, box, height < lowest_letter * ink.size});

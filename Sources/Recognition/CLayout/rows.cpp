@@ -40,10 +40,14 @@ constexpr double shortest_sign = 0.25, longest_sign = 1.2, sign_slenderness = 2;
 constexpr size_t sign_mark_count = 2;
 // Letters of a level line, and of one that runs up or down the page. Fewer line up by chance.
 constexpr size_t least_level_letters = 3, least_cross_letters = 5;
+// A narrow letter on its side looks like a dash of these lengths.
+constexpr double shortest_stem = 0.7, longest_stem = 2;
 // The remains of a rule are so many times as long as they are wide.
 constexpr double remains_slenderness = 1.3;
 // Times the breadth of such a line. Broader pieces beside it are no letters of it.
 constexpr double widest_cross_letter = 1.3;
+// Higher pieces beside each other are a turned word, and lower ones a cell.
+constexpr double highest_cell = 1.5;
 
 bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
 
@@ -163,7 +167,8 @@ std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &r
         if (next < pieces.size()) end = sign_begin(pieces, index, end, pieces[next], size);
         const double length = end > index ? pieces[end - 1].right - pieces[index].left : 0;
         const bool has_dots = level_count(pieces, index, end, size) >= least_leader_count;
-        const bool is_leader = has_dots && length >= least_leader_length * size;
+        const bool stands_apart = has_dots && std::min(letters_begin - pieces[end - 1].right, pieces[index].left - letters_end) > size;
+        const bool is_leader = has_dots && (length >= least_leader_length * size || stands_apart);
         // Where an entry nearly fills its column, two or three dots are left of a leader.
         const bool is_stub = end - index > 1 && letters_begin - pieces[end - 1].right > mark_reach * size && is_dot_pair(pieces[end - 2], pieces[end - 1], size);
         if (is_leader) leader_ends.push_back(pieces[end - 1].right);
@@ -192,6 +197,26 @@ double phrase_gap(const std::vector<Phrase> &runs, double size) {
 }
 
 Piece transposed(const Piece &piece, double size) { return {piece.transposed(), piece.box, piece.width() < lowest_letter * size}; }
+
+// A turned heading runs on into the short values of its column. Those stand apart, and each is only one line high.
+Phrase without_cells(const Phrase &line, double size) {
+    std::vector<Phrase> words;
+    for (const Piece &piece : line.pieces) {
+        if (words.empty() || piece.left - words.back().right > letter_gap * size) words.emplace_back();
+        words.back().add(piece);
+    }
+    const auto is_turned = [&](const Phrase &word) { return word.width() > highest_cell * size; };
+    auto first = std::find_if(words.begin(), words.end(), is_turned), last = std::find_if(words.rbegin(), words.rend(), is_turned).base();
+    if (first == words.end()) return line;
+    // One short word belongs to the heading.
+    if (first - words.begin() == 1) first = words.begin();
+    if (words.end() - last == 1) last = words.end();
+    Phrase kept;
+    for (; first != last; ++first) {
+        for (const Piece &piece : first->pieces) kept.add(piece);
+    }
+    return kept;
+}
 
 }  // namespace
 
@@ -256,6 +281,9 @@ std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size)
     for (const Phrase &run : chained(pieces, size, least_gutter)) {
         for (size_t index = 0; run.pieces.size() < least_level_letters && index < run.pieces.size(); index++) loose.push_back(transposed(run.pieces[index], size));
     }
+    for (const Piece &piece : pieces) {
+        if (piece.is_mark && piece.width() > shortest_stem * size && piece.width() < longest_stem * size) loose.push_back(transposed(piece, size));
+    }
     const auto is_tight = [](const Phrase &run) {
         std::vector<double> gaps;
         for (size_t index = 1; index < run.pieces.size(); index++) gaps.push_back(gap_before(run, index));
@@ -268,7 +296,7 @@ std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size)
     for (const Phrase &run : chained(loose, size, widest_gap)) {
         const auto is_known = [&](const Area &line) { return line.transposed().contains(run.middle()); };
         if (run.pieces.size() < least_cross_letters || !is_tight(run) || std::any_of(lines.begin(), lines.end(), is_known)) continue;
-        // Thin and broken letters interrupt a run.
+        // Thin and broken letters interrupt a run, and a page number stands apart from it.
         std::vector<Phrase> parts;
         for (const Piece &piece : loose) {
             const Area *last = parts.empty() ? nullptr : &parts.back();
@@ -276,8 +304,9 @@ std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size)
             if (is_inside && (last == nullptr || piece.left - last->right > widest_gap * run.height())) parts.emplace_back();
             if (is_inside) parts.back().add(piece);
         }
-        for (const Phrase &part : parts) {
-            if (!part.contains(run.middle())) continue;
+        for (const Phrase &whole : parts) {
+            if (!whole.contains(run.middle()) && !is_tight(whole)) continue;
+            const Phrase part = without_cells(whole, size);
             lines.push_back(Area{part.left - size / 2, part.top - size / 8, part.right + size / 2, part.bottom + size / 8}.transposed());
         }
     }

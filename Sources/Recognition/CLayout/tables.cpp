@@ -1,9 +1,10 @@
-// Consecutive rows with several phrases are a candidate. It is a table if its rows share their columns, and have rules,
-// leaders or level cells. Lengths are in capital heights (`Ink::size`).
+// Consecutive rows with several phrases are a candidate. It is narrowed until its rows share their columns, and is a table
+// if these differ from the columns of running text. Lengths are in capital heights (`Ink::size`).
 
 #include "layout/tables.h"
 
 #include <cmath>
+#include <functional>
 
 #include "layout/columns.h"
 #include "measures.h"
@@ -15,10 +16,12 @@ namespace {
 using Rows = std::vector<Row>;
 using Grid = std::vector<std::vector<Phrase>>;
 
-// Rows with several cells that make a table. The gaps of fewer line up by chance.
-constexpr size_t least_rows = 3;
+// Rows with several cells that make a table: with rules or leaders, and with neither. The gaps of fewer line up by chance.
+constexpr size_t least_marked_rows = 3, least_plain_rows = 4;
 // Of all lines, those with several cells. Cells of two lines halve it, and between rules even few suffice.
 constexpr double least_split_share = 0.4;
+// Columns of long entries that make a table without rules or leaders. Two may be a list in two columns.
+constexpr size_t least_long_columns = 3;
 // A candidate ends at a larger gap between rows, or after more rows of one phrase, unless rules run through them.
 constexpr double widest_row_gap = 6;
 constexpr int single_row_limit = 3;
@@ -26,10 +29,16 @@ constexpr int single_row_limit = 3;
 constexpr double widest_short_cell = 7;
 // Lines. More are rows of their own.
 constexpr size_t cell_line_limit = 5;
+// The first line of a cell is indented by at most this, unless its lines are centred or flush right.
+constexpr double widest_indent = 2;
+// Narrower gaps are within a word.
+constexpr double word_gap = 0.35;
 // Lines that are so many times as far apart as those of a cell belong to different records.
 constexpr double record_spacing = 1.15;
 // The quantile of the distances between lines that is one between records, even if most cells have several lines.
 constexpr double wide_quantile = 0.85;
+// Divisions of a candidate. It bounds the time for a page.
+constexpr int depth_limit = 12;
 
 bool is_filled(const Phrase &cell) { return !cell.pieces.empty(); }
 bool has_cells(const std::vector<Phrase> &row) { return std::count_if(row.begin(), row.end(), is_filled) > 1; }
@@ -45,8 +54,8 @@ template <typename Items, typename Test> size_t count_of(const Items &items, con
 // What the cells of one column have in common.
 struct Column {
     size_t count = 0;
-    double left = 0;
-    bool is_short = false;
+    double left = 0, right = 0;
+    bool is_short = false, is_prose = false;
 };
 
 std::vector<Column> columns_of(const Grid &grid, double size) {
@@ -57,27 +66,51 @@ std::vector<Column> columns_of(const Grid &grid, double size) {
             if (is_filled(row[index])) cells.push_back(row[index]);
         }
         const double left = quantile(cells, few, [](const Area &cell) { return cell.left; });
+        const double right = quantile(cells, nearly_all, [](const Area &cell) { return cell.right; });
         const double width = quantile(cells, most, [](const Area &cell) { return cell.width(); });
-        columns.push_back({cells.size(), left, width <= widest_short_cell * size});
+        const bool is_full = width > nearly_all * (right - left);
+        columns.push_back({cells.size(), left, right, width <= widest_short_cell * size, is_full && width >= longest_word * size});
     }
     return columns;
 }
 
-// Whether a cell of the row at the height `y` runs across a separator, as a line of prose does.
-bool crosses(const std::vector<Phrase> &cells, double y, const std::vector<Separator> &separators, double size) {
-    return std::any_of(separators.begin(), separators.end(), [&](const Separator &separator) {
-        const double x = separator.line.at(y);
-        return count_of(cells, [&](const Phrase &cell) { return cell.left < x - size && cell.right > x + size; }) > 0;
-    });
+// With the space before it.
+double first_word_width(const Phrase &line, double size) {
+    std::vector<Area> letters(line.pieces.begin(), line.pieces.end());
+    std::sort(letters.begin(), letters.end(), [](const Area &a, const Area &b) { return a.left < b.left; });
+    double right = line.left;
+    for (const Area &letter : letters) right = letter.left - right < word_gap * size ? std::max(right, letter.right) : right;
+    return right - line.left + word_gap * size;
+}
+
+// Whether more lines of a group stand alone above its cells than below them.
+bool has_early_lines(const Grid &grid, size_t first, size_t end) {
+    const auto begin = grid.begin() + static_cast<long>(first), stop = grid.begin() + static_cast<long>(end);
+    const auto shared = std::find_if(begin, stop, has_cells);
+    return shared != stop && shared - begin > stop - shared - 1;
+}
+
+// Whether such a line is a heading. That of a cell is aligned with the next and, unless it is usual, has run out of room.
+bool is_heading(const Grid &grid, size_t index, const std::vector<Column> &columns, bool is_usual, double size) {
+    const auto column = static_cast<size_t>(std::find_if(grid[index].begin(), grid[index].end(), is_filled) - grid[index].begin());
+    if (column == columns.size() || !is_filled(grid[index + 1][column])) return false;
+    const Phrase &line = grid[index][column], &next = grid[index + 1][column];
+    const bool is_aligned = line.left - next.left <= widest_indent * size
+        || std::min(std::fabs(line.middle().x - next.middle().x), std::fabs(line.right - next.right)) <= size;
+    // An item with its amount on its last line wraps well before the edge of its column.
+    const bool is_item = &next == &*std::find_if(grid[index + 1].begin(), grid[index + 1].end(), is_filled);
+    const bool is_full = line.width() > longest_word * size
+        && (is_item || line.width() + first_word_width(next, size) > columns[column].right - columns[column].left);
+    return !is_aligned || !(is_usual || is_full);
 }
 
 class Finder {
   public:
-    explicit Finder(const Ink &ink) : ink(ink), size(ink.size) {}
+    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {}
 
     std::vector<Table> tables;
 
-    void search(const Rows &rows) {
+    void search(const Rows &rows, int depth) {
         size_t taken = 0;
         for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
             last = first;
@@ -86,13 +119,14 @@ class Finder {
             for (size_t next = first + 1; next < rows.size() && singles <= single_row_limit; next++) {
                 const Row &upper = rows[next - 1], &lower = rows[next];
                 const bool is_joined = is_ruled(upper, lower);
-                if (!is_joined && lower.middle - upper.middle > widest_row_gap * size) break;
+                const bool changes_ruling = is_ruled(upper, upper) || is_ruled(lower, lower);
+                if (!is_joined && (changes_ruling || lower.middle - upper.middle > widest_row_gap * size)) break;
                 singles = is_split(lower) || is_joined ? 0 : singles + 1;
                 if (singles == 0) last = next;
             }
             include_wrapped_lines(rows, taken, first, last);
             taken = last + 1;
-            examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1));
+            examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1), depth + 1);
         }
     }
 
@@ -105,8 +139,8 @@ class Finder {
             pitches.push_back(pitch(index));
             if (index < last && !is_split(rows[index])) wrapped.push_back(std::min(pitch(index), pitch(index + 1)));
         }
-        if (pitches.size() < least_rows) return;
-        const bool are_common = wrapped.size() >= least_rows && wrapped.size() >= few * pitches.size();
+        if (pitches.size() < least_marked_rows) return;
+        const bool are_common = wrapped.size() >= least_marked_rows && wrapped.size() >= few * pitches.size();
         const double reach = are_common ? record_spacing * quantile(wrapped, nearly_all) : quantile(pitches, few) / record_spacing;
         const auto continues = [&](const Row &row, const Row &inner) {
             const auto is_aligned = [&](const Phrase &phrase) { return std::fabs(row.phrases[0].left - phrase.left) < size; };
@@ -121,23 +155,33 @@ class Finder {
 
     // Whether several column rules run through both rows.
     bool is_ruled(const Row &upper, const Row &lower) const {
-        return count_of(ink.vertical_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; }) > 1;
+        return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; }) > 1;
     }
 
-    void examine(const Rows &rows) {
-        if (count_of(rows, is_split) < least_rows) return;
+    void examine(const Rows &rows, int depth) {
+        if (depth > depth_limit || count_of(rows, is_split) < least_marked_rows) return;
         const std::vector<Separator> separators = separators_of(rows, ink);
+        if (split_at_headings(rows, separators, depth)) return;
         Grid grid;
-        for (const Row &row : rows) grid.push_back(cells_of(row, separators, size));
-        size_t crossing = 0;
-        for (size_t index = 0; index < rows.size(); index++) crossing += crosses(grid[index], rows[index].middle, separators, size) ? 1 : 0;
-        if (crossing > few * rows.size()) return;
+        size_t spanning = 0;
+        for (const Row &row : rows) {
+            grid.push_back(cells_of(row, separators, size));
+            spanning += spans({grid.back(), {}, row.middle}, separators, size) ? 1 : 0;
+        }
+        if (spanning > few * rows.size()) return;
+        split_at_leaders(rows, grid);
         const size_t split_rows = count_of(grid, has_cells);
         const size_t rule_count = count_of(separators, [](const Separator &one) { return one.is_drawn; });
-        if (split_rows < least_rows || split_rows < (rule_count > 1 ? few : least_split_share) * rows.size()) return;
-        const bool is_marked = rule_count > 0 || count_of(rows, has_leader) >= most * split_rows;
+        const bool has_leaders = count_of(rows, has_leader) >= most * split_rows, is_marked = has_leaders || rule_count > 0;
+        if (split_rows < (is_marked ? least_marked_rows : least_plain_rows)) return;
+        if (split_rows < (rule_count > 1 ? few : least_split_share) * rows.size()) return;
+        std::vector<Column> usual = columns_of(grid, size);
+        usual.erase(std::remove_if(usual.begin(), usual.end(), [&](const Column &one) { return one.count < most * split_rows; }), usual.end());
+        const bool is_prose = usual.size() > 1 && count_of(usual, std::mem_fn(&Column::is_prose)) == usual.size();
+        if (is_prose && !has_leaders) return;
+        const bool has_fields = usual.size() >= least_long_columns || count_of(usual, std::mem_fn(&Column::is_short)) > 0;
         const bool has_level_rows = count_of(grid, [&](const auto &row) { return is_level(row); }) >= nearly_all * split_rows;
-        if (is_marked || has_level_rows) add(rows, std::move(grid), is_marked);
+        if (is_marked || (has_fields && has_level_rows)) add(rows, std::move(grid), is_marked);
     }
 
     // Whether a row has several cells, all on one baseline.
@@ -150,6 +194,22 @@ class Finder {
         return baselines.size() > 1 && std::adjacent_find(baselines.begin(), baselines.end(), is_step) == baselines.end();
     }
 
+    // Headings and paragraphs that run across the columns divide a candidate. So do such rows at its edges.
+    bool split_at_headings(const Rows &rows, const std::vector<Separator> &separators, int depth) {
+        std::vector<Rows> parts(1);
+        for (const Row &row : rows) {
+            const bool is_edge = &row == &rows.front() || &row == &rows.back();
+            const bool may_be_heading = (is_edge || !is_split(row)) && !is_ruled(row, row) && !has_leader(row);
+            if (may_be_heading && spans(row, separators, size)) {
+                parts.emplace_back();
+            } else {
+                parts.back().push_back(row);
+            }
+        }
+        for (size_t index = 0; parts.size() > 1 && index < parts.size(); index++) search(parts[index], depth);
+        return parts.size() > 1;
+    }
+
     // Whether horizontal rules, which may be broken, run between two heights along most of a row.
     bool rule_between(double upper, double lower, const Row &row) const {
         const double left = row.phrases.front().left, right = row.phrases.back().right;
@@ -160,6 +220,29 @@ class Finder {
             along += std::max(std::min(rule.end, right) - std::max(rule.begin, left), 0.0);
         }
         return along > most * (right - left);
+    }
+
+    // Entries on both sides of leaders may overlap from row to row, and leave no gutter.
+    void split_at_leaders(const Rows &rows, Grid &grid) const {
+        for (size_t column = grid[0].size(); column-- > 0;) {
+            std::vector<double> places(rows.size(), HUGE_VAL);
+            for (size_t index = 0; index < rows.size(); index++) {
+                const Phrase &cell = grid[index][column];
+                for (const Phrase &phrase : rows[index].phrases) {
+                    if (phrase.follows_leader && is_filled(cell) && phrase.left > cell.left && phrase.left < cell.right) places[index] = phrase.left;
+                }
+            }
+            if (count_of(places, [](double place) { return place < HUGE_VAL; }) < least_split_share * rows.size()) continue;
+            const double usual = quantile(places, few);
+            for (size_t index = 0; index < rows.size(); index++) {
+                const Phrase &cell = grid[index][column];
+                const double place = places[index] == HUGE_VAL && cell.left >= usual - size ? cell.left : places[index];
+                Phrase parts[2];
+                for (const Piece &piece : cell.pieces) parts[piece.left >= place].add(piece);
+                grid[index][column] = parts[0];
+                grid[index].insert(grid[index].begin() + static_cast<long>(column) + 1, parts[1]);
+            }
+        }
     }
 
     // The first line and the end of each group of lines between rules or wider spaces.
@@ -217,13 +300,16 @@ class Finder {
     std::vector<bool> continuations(const Rows &rows, const Grid &grid, const std::vector<Column> &columns) const {
         const std::vector<std::pair<size_t, size_t>> groups = groups_of(rows, grid);
         std::vector<bool> joined(rows.size());
+        const size_t early_count = count_of(groups, [&](const auto &group) { return has_early_lines(grid, group.first, group.second); });
         size_t record_count = 0;
         for (const auto &[first, end] : groups) {
             if (!is_record(grid, first, end, columns)) continue;
             record_count++;
+            const bool is_usual = first == 0 || early_count > most * groups.size();
+            if (has_early_lines(grid, first, end) && is_heading(grid, first, columns, is_usual, size)) continue;
             for (size_t index = first + 1; index < end; index++) joined[index] = true;
         }
-        if (record_count < least_rows || record_count < nearly_all * groups.size()) joined.assign(rows.size(), false);
+        if (record_count < least_marked_rows || record_count < nearly_all * groups.size()) joined.assign(rows.size(), false);
         // A line that overlaps the one above it, and has nothing in the column of the keys, has only strayed from its row.
         const auto key = std::find_if(columns.begin(), columns.end(), [&](const Column &one) { return one.count > most * rows.size(); });
         for (size_t index = 1; key != columns.end() && index < rows.size(); index++) {
@@ -263,12 +349,23 @@ class Finder {
 
     const Ink &ink;
     const double size;
+    const std::vector<Rule> column_rules;
 };
 
 }  // namespace
 
 std::vector<Table> ocr::tables_in(const std::vector<Row> &rows, const Ink &ink) {
-    Finder finder(ink);
-    finder.search(rows);
+    // Edges of the paper are long and thin too, but have text on one side only.
+    std::vector<Rule> column_rules;
+    for (const Rule &rule : ink.vertical_rules) {
+        size_t left = 0, right = 0;
+        for (const Row &row : rows) {
+            if (row.middle < rule.begin || row.middle > rule.end) continue;
+            for (const Phrase &phrase : row.phrases) (phrase.middle().x < rule.at(row.middle) ? left : right) += phrase.letter_count() > 1 ? 1 : 0;
+        }
+        if (std::min(left, right) > 0) column_rules.push_back(rule);
+    }
+    Finder finder(ink, std::move(column_rules));
+    finder.search(rows, 0);
     return std::move(finder.tables);
 }

@@ -26,6 +26,8 @@ package enum Visibility: Sendable {
 private enum Rules {
     /// The share of a glyph's box that its clip must leave. A page that is drawn in bands cuts glyphs in two.
     static let unclippedShare: Double = 0.3
+    /// In ems: the height of most letters.
+    static let bodyHeight: Double = 0.6
     /// In ems: the width of a letter that a line can hide.
     static let narrowLetter: Double = 0.3
     /// Shares of a glyph's box: a solid mark hides it from the first, and any mark concerns it from the second.
@@ -57,9 +59,7 @@ extension PageDrawing {
         let blockGrid = BoxGrid(blocks.map { ($0, box(of: glyphs[$0])) }, on: sheet)
         return glyphs.indices.map { index in
             let (glyph, box) = (glyphs[index], box(of: glyphs[index]))
-            guard box.share(in: PageBox(glyph.clip).intersection(sheet)) >= Rules.unclippedShare else {
-                return .clipped
-            }
+            guard !isClipped(glyph, in: box) else { return .clipped }
             guard glyph.paint != PDF_PAINT_NONE else { return .layer }
             let near = markGrid.indices(near: box)
             let verdict = visibility(of: glyph, in: box, among: near)
@@ -74,6 +74,15 @@ extension PageDrawing {
             }
             return (verdict == .shown || verdict == .uncertainGround) && meetsBlock ? .uncertain : verdict
         }
+    }
+
+    /// A clip that cuts off the foot of a line leaves its full stops readable from their neighbours.
+    private func isClipped(_ glyph: pdf_glyph, in box: PageBox) -> Bool {
+        let clip = PageBox(glyph.clip).intersection(sheet)
+        guard box.share(in: clip) < Rules.unclippedShare else { return false }
+        var body = shapes[Int(glyph.shape)].bounds
+        (body.top, body.bottom) = (-Rules.bodyHeight, 0)
+        return body.mapped(glyph.map).share(in: clip) < Rules.unclippedShare
     }
 
     private func visibility(of glyph: pdf_glyph, in box: PageBox, among near: [Int]) -> Visibility {

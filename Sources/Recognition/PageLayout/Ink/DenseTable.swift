@@ -12,6 +12,8 @@ package enum DenseTable {
         static let hairline: Double = 0.17
         /// From one digit to about twelve.
         static let columnWidths: ClosedRange<Double> = 1.5...8
+        /// The distances between the rows of a table differ by a smaller factor.
+        static let pitchRatio: Double = 1.3
         /// The longest channels, which give the slope of all. That of a short one is inexact.
         static let slopeCount: Int = 5
         /// Fewer rows and channels line up by chance in prose.
@@ -106,7 +108,11 @@ package enum DenseTable {
             channel.open = (recent.map(\.left).max() ?? gap.left, recent.map(\.right).min() ?? gap.right)
             open.append(channel)
         }
-        return (closed + open).filter { $0.gaps.count >= Limits.leastRows }
+        // Word spaces line up by chance in every second or third line.
+        return (closed + open).filter { $0.gaps.count >= Limits.leastRows }.filter { channel in
+            let pitches: [Double] = zip(channel.gaps, channel.gaps.dropFirst()).map { $1.middle.y - $0.middle.y }
+            return pitches.quantile(Share.nearlyAll) < Limits.pitchRatio * pitches.quantile(Share.few)
+        }
     }
 
     /// Channels that have narrow columns between them.

@@ -18,7 +18,7 @@ struct Table {
     std::vector<Piece> fillers;
 };
 
-// In reading order. Only their reading tells them from prose that is set in columns.
+// In reading order. Prose and lists that are set in columns are no tables.
 std::vector<Table> tables_in(const std::vector<Row> &rows, const Ink &ink);
 
 }  // namespace ocr
