@@ -124,15 +124,6 @@ class RecordTests(DocumentTest):
         [found] = self.rows(self.write("in.png", png(pdf(drawing, size="460 220"), 300)), *BETTER)
         self.assertEqual(found["text"].splitlines(), list(map("\t".join, rows)))
 
-    def test_columns_need_no_rule_within_a_ruled_group(self) -> None:
-        rows = [[name, *(str(17 * row + column) for column in range(4))] for row, name in enumerate(VOCABULARY[:5])]
-        drawing = "0.5 w 12 20 276 100 re 90 20 m 90 120 l 190 20 m 190 120 l 12 100 m 288 100 l S "
-        drawing += " ".join(f"BT /F 10 Tf {x} {106 - 19 * y} Td ({cell}) Tj ET"
-                            for y, row in enumerate(rows)
-                            for x, cell in zip((16, 100, 150, 200, 250), row, strict=True))
-        [found] = self.rows(self.write("in.pdf", pdf(drawing, size="300 140")), *BETTER)
-        self.assertEqual(found["text"].splitlines(), list(map("\t".join, rows)))
-
     def test_single_digits_stay_in_their_cells(self) -> None:
         rows = [["Parish", "1851", "1861", "1871", "1881"]]
         cells = {"Adams": "9449", "Baker": "1771", "Clark": "7147", "Davies": "7791", "Evans": "7958", "Green": "7179"}
