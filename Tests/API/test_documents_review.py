@@ -85,3 +85,11 @@ class ReviewTest(DocumentTest):
         self.write("scans/half.png", whole[: len(whole) * 6 // 10])
         self.assertIn("1 page damaged", self.ocr("run", "scans", "--to", "out", status=1).stderr)
         self.assertIn("The register of the port", (self.folder / "out/half.png.txt").read_text())
+
+
+class PaleTextTests(DocumentTest):
+    def test_the_default_reads_the_faded_half_of_a_clean_page(self) -> None:
+        lines = "(The register of the port lists the {0} and its owner) ' " * 6
+        content = f"BT /F 10 Tf 14 TL 10 190 Td {lines.format('anchor')} 0.62 g {lines.format('bridge')} ET"
+        [row] = self.rows(self.write("faded.png", png(pdf(content, size="280 200"), 250)), "--quality", "auto")
+        self.assertEqual((row["text"].count("anchor"), row["text"].count("bridge")), (6, 6))

@@ -10,6 +10,8 @@ struct Cascade {
     private static let autoTarget: Float = 0.05
     /// Above this rate, a page reads better once it is flattened.
     private static let reusedRate: Float = 0.1
+    /// The share of the strokes that may be too pale for Tesseract. Above it, local thresholds may find faded text.
+    static let toleratedPaleShare: Double = 0.1
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -30,8 +32,9 @@ struct Cascade {
     func readsPlain(isClean: Bool) -> Bool { profile.quality == .plain || profile.quality == .auto && isClean }
 
     /// Whether the enhanced passes follow that reading.
-    func enhances(_ page: Page, _ estimate: ErrorEstimate?) -> Bool {
-        profile.quality == .auto && (Self.exceedsTarget(estimate) || Self.mayHaveTable(page))
+    func enhances(_ page: Page, _ estimate: ErrorEstimate?, paleShare: Double) -> Bool {
+        profile.quality == .auto
+            && (Self.exceedsTarget(estimate) || paleShare > Self.toleratedPaleShare || Self.mayHaveTable(page))
     }
 
     /// Whether the enhanced passes start from that reading. Flattening gains nothing for words that are certain and complete.

@@ -1,5 +1,6 @@
 // One page of a job, from its file to its words.
 
+import CTesseract
 import ClusterModel
 import PageFormats
 import PageModel
@@ -143,11 +144,22 @@ extension Recogniser {
             number: job.number, language: engine.language, models: engine.namedModels, directory: job.directory,
             profile: job.profile, limits: job.limits, deadline: job.deadline)
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsPixels else {
-            return try recognise(&page, context, isClean: isClean)
+            let read: RecognisedPage = try recognise(&page, context, isClean: isClean)
+            // The enhanced passes can take a single short line for dirt.
+            guard job.profile.quality == .auto, read.page.words.isEmpty, read.reading.page.has_ink else { return read }
+            let plain: RecognisedPage = try readPlain(page.shared(), of: page, with: engine, context)
+            let estimate = ErrorModel.estimate(plain.page, facts: plain.reading.page, isPlain: true, engine: engine)
+            return plain.page.lines.count == 1 || estimate?.rate ?? 1 < 1 ? plain : read
         }
         let image: OpaquePointer? = page.take()
+        return try readPlain(image, of: page, with: engine, context)
+    }
+
+    private func readPlain(
+        _ image: OpaquePointer?, of page: borrowing DecodedPage, with engine: Engine, _ context: PageContext
+    ) throws(Failure) -> RecognisedPage {
         let reading: PageReading = try engine.read(
-            image, of: page, number: job.number, profile: job.profile, remaining: context.remaining)
+            image, of: page, number: context.number, profile: context.profile, remaining: context.remaining)
         return (try reading.model(), reading, PageEnhancement(), nil, nil)
     }
 }

@@ -93,11 +93,12 @@ extension Recogniser {
             let reading: PageReading = try read(page, pass, context)
             let words: Page = try reading.model()
             let estimate: ErrorEstimate? = try self.estimate(of: reading, isPlain: true, context)
-            guard cascade.enhances(words, estimate) else {
+            guard cascade.enhances(words, estimate, paleShare: reading.page.pale_share) else {
                 let droppedCount = Int(reading.page.dropped_line_count)
                 return (words, reading, PageEnhancement(scale: pass.scale ?? 1, droppedLines: droppedCount), nil, nil)
             }
-            if !reading.page.is_doubtful, !reading.page.has_ink, cascade.reuses(estimate) { reusable = reading }
+            let isComplete: Bool = !reading.page.has_ink && reading.page.pale_share <= Cascade.toleratedPaleShare
+            if !reading.page.is_doubtful, isComplete, cascade.reuses(estimate) { reusable = reading }
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
@@ -202,7 +203,9 @@ extension Recogniser {
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
         let hasRotatedColumns: Bool = mayTurn && best.survey.hasColumnsWhenRotated
         if hasRotatedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
-        let isUnread: Bool = best.reading.page.has_ink
+        let isFaded: Bool =
+            context.profile.quality == .auto && best.reading.page.pale_share > Cascade.toleratedPaleShare
+        let isUnread: Bool = best.reading.page.has_ink || isFaded
         guard best.reading.page.is_doubtful || isUnread else { return }
         if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasRotatedColumns {
             try tryUpright(&page, context, best: &best)
@@ -215,9 +218,9 @@ extension Recogniser {
             try tryPass(page, pass, context, best: &best)
         }
         // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
-        if best.survey.regions != nil, !best.reading.page.has_ink { return }
+        if best.survey.regions != nil, !best.reading.page.has_ink, !isFaded { return }
         let isBitonal = page.image.map { ocr_image_is_two_valued($0) } ?? false
-        guard best.confidence < Rules.certain, pass.scale != nil || !isBitonal else { return }
+        guard best.confidence < Rules.certain || isFaded, pass.scale != nil || !isBitonal else { return }
         pass.hasLocalThresholds = true
         pass.resolution = resolution(pass, letters, context.profile)
         try tryPass(page, pass, context, margin: Rules.margin, best: &best)
