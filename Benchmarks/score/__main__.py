@@ -26,7 +26,9 @@ def require_languages(pages: Sequence[Page]) -> None:
 
 def is_scored(page: Page, setting: str) -> bool:
     """PDFs are read by default and at `plain`, and at `better` only if they have a tagged table."""
-    return not page.is_pdf or setting in ("default", "plain") or setting == "better" and bool(load_tags(page).table_rows)
+    if not page.is_pdf or setting in ("default", "plain"):
+        return True
+    return setting == "better" and bool(load_tags(page).table_rows)
 
 
 def score_kind(pages: Sequence[Page], setting: str, options: argparse.Namespace) -> dict[str, Scores]:
