@@ -13,6 +13,8 @@ package struct ErrorEstimate: Hashable, Sendable {
         case existingText = "existing-text"
         /// Nothing vouches for the text of a fallback engine.
         case unchecked = "unchecked-text"
+        /// Part of the image is lost.
+        case damage = "damaged-image"
     }
 
     /// The most numbers that `evidence` keeps.

@@ -34,7 +34,7 @@ package enum LowConfidencePages {
     package static func note(otherLanguage count: UInt64) -> String? {
         guard count > 0 else { return nil }
         return "\(HumanText.count(count)) \(count == 1 ? "page seems" : "pages seem") to be in a language that is not "
-            + "installed or was not selected: run `node models install fast NAME`, and use --language NAME"
+            + "installed or was not selected: use `node models install fast NAME`, then `run` or `redo` with --quality auto"
     }
 }
 
@@ -51,6 +51,7 @@ extension ReviewedPage {
         case .language: "probably another language"
         case .existingText: "unreliable text in the PDF"
         case .unchecked: "unchecked text of a fallback engine"
+        case .damage: "part of the image is lost"
         }
     }
 
@@ -62,13 +63,15 @@ extension ReviewedPage {
             ["plain": "--quality auto", "better": "--quality best"][quality ?? "plain"] ?? "--reader NAME"
         case .language: "--language NAME"
         case .existingText: "--existing-text ignore"
-        case .unchecked: nil
+        case .unchecked, .damage: nil
         }
     }
 
     /// "uncertain words; try --quality auto".
     func text(after quality: String?) -> String {
-        "\(reason); " + (advice(after: quality).map { "try \($0)" } ?? "compare it with the scan")
+        "\(reason); "
+            + (advice(after: quality).map { "try \($0)" }
+                ?? (estimate.cause == .damage ? "copy or scan it again" : "compare it with the scan"))
     }
 }
 

@@ -1,7 +1,9 @@
 // Which stages read a page: Tesseract as it is, the enhanced passes, and the line model
 // (docs/guides/accuracy.md#quality-levels).
 
+import CTesseract
 import ClusterModel
+import NativeText
 import PageModel
 
 /// The stages of a quality level. `plain`, `better` and `best` fix them; `auto` stops when the estimate is low enough.
@@ -10,8 +12,10 @@ struct Cascade {
     private static let autoTarget: Float = 0.05
     /// Above this rate, a page reads better once it is flattened.
     private static let reusedRate: Float = 0.1
-    /// The share of the strokes that may be too pale for Tesseract. Above it, local thresholds may find faded text.
-    static let toleratedPaleShare: Double = 0.1
+    /// The share of the strokes that may be too pale for Tesseract.
+    private static let toleratedPaleShare: Double = 0.1
+    /// Above this rate, the direction of the lines is a guess too.
+    private static let legibleRate: Float = 0.5
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -23,6 +27,12 @@ struct Cascade {
     /// Whether orientation and skew are corrected where a page needs it, without an option that asks for it.
     var prepares: Bool { profile.quality == .auto }
 
+    /// The clockwise quarter turns that a page still needs, if most of its legible text was found in rotated lines.
+    func turns(after page: Page, _ estimate: ErrorEstimate?) -> Int {
+        guard prepares, let estimate, estimate.rate < Self.legibleRate else { return 0 }
+        return page.lines.contains(where: \.isVerticalScript) ? 0 : page.lines.uprightTurns
+    }
+
     /// Whether a detected language is checked after the page has been read, which may read it again.
     var checksLanguage: Bool { profile.quality != .plain }
 
@@ -32,9 +42,13 @@ struct Cascade {
     func readsPlain(isClean: Bool) -> Bool { profile.quality == .plain || profile.quality == .auto && isClean }
 
     /// Whether the enhanced passes follow that reading.
-    func enhances(_ page: Page, _ estimate: ErrorEstimate?, paleShare: Double) -> Bool {
-        profile.quality == .auto
-            && (Self.exceedsTarget(estimate) || paleShare > Self.toleratedPaleShare || Self.mayHaveTable(page))
+    func enhances(_ page: Page, _ estimate: ErrorEstimate?) -> Bool {
+        profile.quality == .auto && (Self.exceedsTarget(estimate) || Self.mayHaveTable(page))
+    }
+
+    /// Whether a reading has left so many pale strokes that they may be text. Only reading tells that from show-through.
+    func seeksFadedText(in reading: PageReading) -> Bool {
+        profile.quality == .auto && reading.page.pale_share > Self.toleratedPaleShare
     }
 
     /// Whether the enhanced passes start from that reading. Flattening gains nothing for words that are certain and complete.

@@ -82,6 +82,12 @@ extension Recogniser {
         var first: ScannedPage = try read(
             &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
             used: used)
+        if case let turns = Cascade(job.profile).turns(after: first.page, first.notes.estimate), turns != 0 {
+            try page.turn(quarterTurns: turns)
+            first = try read(
+                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
+                used: used)
+        }
         guard Cascade(job.profile).checksLanguage else { return first }
         let degrees: Double = page.inFile.leftDegrees
         do throws(Failure) {
@@ -127,9 +133,10 @@ extension Recogniser {
             notes.add(remark: "read at quality better, because the line model does not suit \(unsuited.name)")
         }
         if let missing = missingModel(for: read.page, prepared, job) {
-            notes.add(remark: "page \(job.number) seems to be in \(missing), for which no model is installed")
+            notes.add(remark: "page \(job.number) seems to be in \(missing), for which the batch has no model")
             notes.estimate?.cause = .language
         }
+        notes.estimate = ErrorModel.estimate(notes.estimate, lostShare: page.lostShare)
         return ScannedPage(
             page: read.page, geometry: page.geometry(job.profile.coordinates), findings: prepared.findings,
             notes: notes, survey: read.survey, language: engine.language, original: original,

@@ -15,6 +15,8 @@ struct DecodedPage: ~Copyable {
     private let isMirrored: Bool
     /// What of the page is damaged, for people; nil where nothing is.
     var damage: String?
+    /// The share of its rows that the damage has cost, as far as that is known.
+    var lostShare: Float = 0
     /// What is to be done to its samples for a picture that people look at; Tesseract reads them as they are.
     var picture = ocr_picture()
     /// Where its pixels are in the file as that is stored. Of a PDF's page, in the picture that was made of it.

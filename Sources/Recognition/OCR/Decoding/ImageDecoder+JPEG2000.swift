@@ -33,13 +33,13 @@ extension ImageDecoder {
                 .unsupportedFormat, "JPEG 2000: grey with transparency cannot be read; save it without transparency")
         }
         let hasEnd = ByteView(bytes).starts(with: [0xFF, 0xD9], at: start + length - 2)
-        guard present < length || !hasEnd else { return try decode(bytes, header, depth: depth, opacity, remark: nil) }
+        guard present < length || !hasEnd else { return try decode(bytes, header, depth: depth, opacity, loss: nil) }
         // Each byte is about some part of the page, or of its detail.
         var damage = PageDamage(height: header.height)
         let lost = Int((Double(length - present) / Double(length) * Double(header.height)).rounded(.up))
         damage.lose((header.height - min(lost, header.height))..<header.height)
         damage.words = "the code stream ends after \(present) of \(length) bytes"
-        let remark = try damage.remark(format)
+        let loss = try damage.loss(format)
         // openjpeg wants as many bytes as the tiles announce, and the end marker behind them.
         let end = start + length
         try Self.reserve(header.neededByteCount + max(end, bytes.count) + 2)
@@ -48,11 +48,11 @@ extension ImageDecoder {
         whole.copyMemory(from: bytes)
         for index in bytes.count..<whole.count { whole[index] = 0 }
         if !hasEnd { (whole[end], whole[end + 1]) = (0xFF, 0xD9) }
-        return try decode(UnsafeRawBufferPointer(whole), header, depth: depth, opacity, remark: remark)
+        return try decode(UnsafeRawBufferPointer(whole), header, depth: depth, opacity, loss: loss)
     }
 
     private func decode(
-        _ source: UnsafeRawBufferPointer, _ header: ImageHeader, depth: Int, _ opacity: Opacity?, remark: String?
+        _ source: UnsafeRawBufferPointer, _ header: ImageHeader, depth: Int, _ opacity: Opacity?, loss: PageDamage.Loss?
     ) throws(Failure) -> DecodedPage {
         try Self.reserve(header.neededByteCount)
         let boxes: ByteView = Self.boxes(ByteView(source))
@@ -64,7 +64,7 @@ extension ImageDecoder {
                     ofImage: source, filter: "JPXDecode", keys: isInk ? "/ColorSpace /DeviceCMYK" : "", header,
                     limits: limits)
                 if let (across, down) = Self.resolution(boxes) { page.setResolution(across: across, down: down) }
-                page.damage = remark
+                (page.damage, page.lostShare) = (loss?.remark, loss?.share ?? 0)
                 return page
             } catch {
                 guard error.code == .undecodable else { throw error }
@@ -77,7 +77,7 @@ extension ImageDecoder {
             ocr_image_note_alpha(image)
             attempt.image = ocr_image_on_white(image, opacity == .multiplied)
         }
-        return try page(attempt, orientation: header.orientation, damage: remark)
+        return try page(attempt, orientation: header.orientation, damage: loss)
     }
 
     /// What stands before the code stream.

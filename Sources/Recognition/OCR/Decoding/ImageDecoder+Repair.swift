@@ -46,7 +46,7 @@ extension ImageDecoder {
             return try page(attempt, orientation: directory.orientation, damage: nil)
         }
         if attempt.image == nil, let kind = directory.unsupportedKind { throw unsupported(kind) }
-        var remark: String?
+        var loss: PageDamage.Loss?
         // Its RGBA reader knows all of this.
         let isOfLibtiff = directory.isTiled || attempt.image == nil
         if attempt.image == nil || !attempt.complaint.isEmpty {
@@ -56,12 +56,12 @@ extension ImageDecoder {
                 return nil
             }
             do throws(Failure) {
-                remark = try damage.remark(format)
+                loss = try damage.loss(format)
                 if attempt.image == nil {
                     try Self.reserve(8 * directory.width * directory.height)
                     attempt.image =
                         Self.attempt(source) { start, count in
-                            ocr_image_decode_tiff_rgba(start, count, offset, directory.hasAlpha, remark == nil)
+                            ocr_image_decode_tiff_rgba(start, count, offset, directory.hasAlpha, loss == nil)
                         }.image
                 }
             } catch {
@@ -70,7 +70,7 @@ extension ImageDecoder {
             }
             if let image = attempt.image { damage.examine { ocr_image_whiten(image, $0) } }
         }
-        var page = try page(attempt, orientation: directory.orientation, damage: remark)
+        var page = try page(attempt, orientation: directory.orientation, damage: loss)
         if !isOfLibtiff { page.picture = directory.picture }
         return page
     }
@@ -105,13 +105,13 @@ extension ImageDecoder {
             attempt.image = nil
         }
         var damage = PageDamage(height: header.height)
-        var remark: String?
+        var loss: PageDamage.Loss?
         if attempt.image == nil {
             try Self.reserve(2 * header.neededByteCount)
             if let repaired = repair(source, header, &damage) {
                 if format == .png, !attempt.complaint.isEmpty { damage.words = attempt.complaint }
                 do throws(Failure) {
-                    remark = try damage.remark(format)
+                    loss = try damage.loss(format)
                 } catch {
                     ocr_image_free(repaired)
                     throw error
@@ -124,7 +124,7 @@ extension ImageDecoder {
         if let transparent, let image = attempt.image { ocr_image_whiten_colour(image, transparent) }
         // Tesseract itself sees to the alpha channel of a PNG.
         if format == .webp, let image = attempt.image { attempt.image = ocr_image_on_white(image, false) }
-        return try page(attempt, orientation: header.orientation, damage: remark)
+        return try page(attempt, orientation: header.orientation, damage: loss)
     }
 
     /// Recovers the readable part of an image that Leptonica rejected, and records the loss in `damage`. Returns nil if
@@ -170,7 +170,7 @@ extension ImageDecoder {
     /// The page that a decoder gave.
     ///
     /// - Throws: `undecodable` if it gave none, `outOfMemory`, `tooManyPixels`.
-    func page(_ attempt: Attempt, orientation: Orientation, damage: String?) throws(Failure) -> DecodedPage {
+    func page(_ attempt: Attempt, orientation: Orientation, damage: PageDamage.Loss?) throws(Failure) -> DecodedPage {
         guard let image = attempt.image else {
             let detail = attempt.complaint.isEmpty ? "the image cannot be decoded" : attempt.complaint
             throw Failure(.undecodable, "\(format.rawValue): \(detail)")
@@ -179,7 +179,7 @@ extension ImageDecoder {
         // The header may have said something else than what the decoder made of it.
         try ImageHeader.checkSize(width: page.width, height: page.height, limits: limits)
         if !isAsStored, !keepsPixelShape { try page.makeSquare(limits: limits) }
-        page.damage = damage
+        (page.damage, page.lostShare) = (damage?.remark, damage?.share ?? 0)
         return page
     }
 

@@ -6,6 +6,9 @@ import ClusterModel
 
 /// Rows of a page that are lost, and the decoder's own words.
 struct PageDamage {
+    /// What a page has lost, in words and as a share of its rows.
+    typealias Loss = (remark: String, share: Float)
+
     /// The share of a page that may be lost.
     static let toleratedShare: Double = 0.95
 
@@ -44,10 +47,10 @@ struct PageDamage {
         for row in rows.clamped(to: lostRows.indices) { lostRows[row] = 1 }
     }
 
-    /// The remark on the page; nil where nothing is lost.
+    /// Nil where nothing is lost.
     ///
     /// - Throws: `undecodable` where too much is.
-    func remark(_ format: ImageFormat) throws(Failure) -> String? {
+    func loss(_ format: ImageFormat) throws(Failure) -> Loss? {
         let count = lostCount
         guard !isEmpty else { return nil }
         let said = words.isEmpty ? "the image is damaged" : words
@@ -63,6 +66,6 @@ struct PageDamage {
             } else {
                 "\(count) of \(lostRows.count) rows of pixels are damaged"
             }
-        return "\(loss): \(format.rawValue): \(said)"
+        return ("\(loss): \(format.rawValue): \(said)", Float(count) / Float(max(lostRows.count, 1)))
     }
 }

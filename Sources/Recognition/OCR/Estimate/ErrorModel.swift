@@ -64,6 +64,14 @@ enum ErrorModel {
         return estimate
     }
 
+    /// The estimate for a page that has lost a share of its rows, which are assumed to be as full as the others.
+    static func estimate(_ read: ErrorEstimate?, lostShare: Float) -> ErrorEstimate? {
+        guard lostShare > 0 else { return read }
+        guard let read else { return ErrorEstimate(rate: 1, cause: .damage) }
+        let misread: Float = read.rate * (1 - lostShare)
+        return ErrorEstimate(rate: lostShare + misread, cause: lostShare > misread ? .damage : read.cause)
+    }
+
     /// Words count by their runs of at least two letters or digits, as the scoreboard counts them, unless there are none.
     private static func evidence(of words: [Word], engine: Engine) -> [Evidence: Float] {
         var runs: [(text: String, confidence: Float)] = words.flatMap { word in

@@ -27,6 +27,8 @@ private struct RecognitionPass {
     /// Pixels per inch that are told; nil: those of the page.
     var resolution: Int?
     var hasLocalThresholds = false
+    /// Tesseract's variables as lines of NAME=VALUE, which those of the job override.
+    var variables: String = ""
 }
 
 /// The best reading so far, and how it came about.
@@ -93,17 +95,17 @@ extension Recogniser {
             let reading: PageReading = try read(page, pass, context)
             let words: Page = try reading.model()
             let estimate: ErrorEstimate? = try self.estimate(of: reading, isPlain: true, context)
-            guard cascade.enhances(words, estimate, paleShare: reading.page.pale_share) else {
+            guard cascade.enhances(words, estimate) || cascade.seeksFadedText(in: reading) else {
                 let droppedCount = Int(reading.page.dropped_line_count)
                 return (words, reading, PageEnhancement(scale: pass.scale ?? 1, droppedLines: droppedCount), nil, nil)
             }
-            let isComplete: Bool = !reading.page.has_ink && reading.page.pale_share <= Cascade.toleratedPaleShare
-            if !reading.page.is_doubtful, isComplete, cascade.reuses(estimate) { reusable = reading }
+            if !reading.page.is_doubtful, !reading.page.has_ink, cascade.reuses(estimate) { reusable = reading }
         }
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
         var omission: Failure?
         do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
+        do throws(Failure) { try tryFaded(page, context, best: &best) } catch { omission = omission ?? error }
         do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }
         do throws(Failure) { try rereadCrossedColumns(best, page, context) } catch { omission = omission ?? error }
         do throws(Failure) { try complete(best, page, context) } catch {
@@ -203,9 +205,7 @@ extension Recogniser {
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
         let hasRotatedColumns: Bool = mayTurn && best.survey.hasColumnsWhenRotated
         if hasRotatedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
-        let isFaded: Bool =
-            context.profile.quality == .auto && best.reading.page.pale_share > Cascade.toleratedPaleShare
-        let isUnread: Bool = best.reading.page.has_ink || isFaded
+        let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
         if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasRotatedColumns {
             try tryUpright(&page, context, best: &best)
@@ -218,9 +218,9 @@ extension Recogniser {
             try tryPass(page, pass, context, best: &best)
         }
         // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
-        if best.survey.regions != nil, !best.reading.page.has_ink, !isFaded { return }
+        if best.survey.regions != nil, !best.reading.page.has_ink { return }
         let isBitonal = page.image.map { ocr_image_is_two_valued($0) } ?? false
-        guard best.confidence < Rules.certain || isFaded, pass.scale != nil || !isBitonal else { return }
+        guard best.confidence < Rules.certain, pass.scale != nil || !isBitonal else { return }
         pass.hasLocalThresholds = true
         pass.resolution = resolution(pass, letters, context.profile)
         try tryPass(page, pass, context, margin: Rules.margin, best: &best)
@@ -248,6 +248,15 @@ extension Recogniser {
             throw error
         }
         try page.turn(quarterTurns: 4 - turns)
+    }
+
+    /// Reads a page that has faded text beside dark text again, with a threshold for each tile (adaptive Otsu).
+    private func tryFaded(_ page: borrowing DecodedPage, _ context: PageContext, best: inout BestReading)
+        throws(Failure)
+    {
+        guard Cascade(context.profile).seeksFadedText(in: best.reading) else { return }
+        let pass = RecognitionPass(variables: "thresholding_method=1\n")
+        try tryPass(page, shrunk(pass, page, context), context, margin: Rules.margin, best: &best)
     }
 
     /// Reads a page whose lines are curved again with straight ones.
@@ -294,10 +303,7 @@ extension Recogniser {
         parameters.page = page.image
         let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
         var profile: Profile = context.profile
-        // A flattened page has no light letters, so Tesseract need not read every uncertain line again as a negative.
-        if profile.quality == .auto, pass.survey != nil {
-            profile.variables = "tessedit_do_invert=0\n" + profile.variables
-        }
+        profile.variables = pass.variables + profile.variables
         return try withEngine(context) { engine throws(Failure) in
             let image = source.flatMap { source in
                 pass.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
