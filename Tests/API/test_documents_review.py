@@ -90,6 +90,22 @@ class ReviewTest(DocumentTest):
 class PaleTextTests(DocumentTest):
     def test_the_default_reads_the_faded_half_of_a_clean_page(self) -> None:
         lines = "(The register of the port lists the {0} and its owner) ' " * 6
-        content = f"BT /F 10 Tf 14 TL 10 190 Td {lines.format('anchor')} 0.62 g {lines.format('bridge')} ET"
+        content = f"BT /F 10 Tf 14 TL 10 190 Td {lines.format('anchor')} 0.75 g {lines.format('bridge')} ET"
         [row] = self.rows(self.write("faded.png", png(pdf(content, size="280 200"), 250)), "--quality", "auto")
         self.assertEqual((row["text"].count("anchor"), row["text"].count("bridge")), (6, 6))
+
+
+class ReviewListTests(DocumentTest):
+    def test_the_list_of_a_folder_keeps_the_damaged_pages_of_each_run(self) -> None:
+        scan = tool("pdftoppm", "-r", "200", "-jpeg", "-", given=pdf(prose(), size="340 320"))
+        for box in "first", "second":
+            self.write(f"{box}/{box}.jpg", scan[: len(scan) // 2])
+            self.ocr("run", box, "--to", "out", status=1)
+        review = self.folder / "out/pages-to-review.tsv"
+        rows = [line.split("\t") for line in review.read_text().splitlines()[1:]]
+        self.assertEqual(sorted(Path(row[0]).name for row in rows), ["first.jpg", "second.jpg"])
+        self.assertEqual({(30 < int(row[2]) < 70, row[3]) for row in rows}, {(True, "part of the image is lost")})
+        self.write("first/first.jpg", scan)
+        self.ocr("run", "first", "--to", "out")
+        self.assertNotIn("first.jpg", review.read_text())
+        self.assertIn("second.jpg", review.read_text())

@@ -31,7 +31,9 @@ package struct RunSummary: Sendable {
     package var quality: String?
     package private(set) var damage = DamageTally()
     private var failures: [String: Group] = [:]
-    private var reviewed: [(source: SourceReference, page: ReviewedPage)] = []
+    private var reviewed: [(source: SourceReference, page: ReviewedPage, member: String?)] = []
+    /// The lines of the folder's review list whose sources this run has not met, by their first field.
+    private var otherReviews: [String: [[String]]] = [:]
     /// Of the pages that have an estimate.
     private var accuracies: (count: Double, sum: Double) = (0, 0)
     private var otherLanguagePages: UInt64 = 0
@@ -39,7 +41,15 @@ package struct RunSummary: Sendable {
     private static let namedSourceCount = 3
     private static let namedPageCount = 10
 
-    package init() {}
+    private static let reviewHeading: [String] = ["source", "page", "accuracy", "reason", "try", "member"]
+
+    /// - Parameter earlierList: the `reviewList` that earlier runs have left in the output folder.
+    package init(earlierList: [String] = []) {
+        let rows: [[String]] = earlierList.dropFirst().map {
+            $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
+        }
+        otherReviews = Dictionary(grouping: rows.filter { $0.count == Self.reviewHeading.count }) { $0[0] }
+    }
 
     /// Counts jobs that have not ended and have no record, as in a sink.
     package mutating func addPending(_ count: UInt64) {
@@ -78,13 +88,15 @@ package struct RunSummary: Sendable {
         case .pending: pending += 1
         }
         damage.add(record)
+        if !otherReviews.isEmpty { otherReviews[HumanText.printable(record.source.text)] = nil }
         for (index, page) in (record.result?.pages ?? []).enumerated() {
             guard let estimate = page.estimate else { continue }
             accuracies = (accuracies.count + 1, accuracies.sum + Double(1 - estimate.rate))
             if estimate.cause == .language { otherLanguagePages += 1 }
             guard PageThreshold.review.selects(page) else { continue }
             let brief = ErrorEstimate(rate: estimate.rate, cause: estimate.cause)
-            reviewed.append((record.source, ReviewedPage(number: (record.page ?? 1) + index, estimate: brief)))
+            reviewed.append(
+                (record.source, ReviewedPage(number: (record.page ?? 1) + index, estimate: brief), page.notes.member))
         }
     }
 
@@ -96,20 +108,21 @@ package struct RunSummary: Sendable {
         accuracies.count > 0 ? (1_000 * accuracies.sum / accuracies.count).rounded() / 10 : nil
     }
 
-    private var worstFirst: [(source: SourceReference, page: ReviewedPage)] {
+    private var worstFirst: [(source: SourceReference, page: ReviewedPage, member: String?)] {
         reviewed.sorted { $0.page.estimate.rate > $1.page.estimate.rate }
     }
 
-    /// A heading and a line for each page to review, with tabs between the fields.
+    /// A heading and a line for each page to review in the folder, the worst first, with tabs between the fields.
     package var reviewList: [String] {
-        ["source\tpage\taccuracy\treason\ttry"]
-            + worstFirst.map { source, page in
-                let fields: [String] = [
-                    HumanText.printable(source.text), String(page.number), String(page.accuracy), page.reason,
-                    page.advice(after: quality) ?? "",
-                ]
-                return fields.joined(separator: "\t")
-            }
+        let own: [[String]] = worstFirst.map { source, page, member in
+            [
+                HumanText.printable(source.text), String(page.number), String(page.accuracy), page.reason,
+                page.advice(after: quality) ?? "", member.map { "./" + HumanText.printable($0) } ?? "",
+            ]
+        }
+        let others: [[String]] = otherReviews.sorted { $0.key < $1.key }.flatMap(\.value)
+        let rows: [[String]] = (own + others).sorted { Int($0[2]) ?? 0 < Int($1[2]) ?? 0 }
+        return ([Self.reviewHeading] + rows).map { $0.joined(separator: "\t") }
     }
 
     /// "71 done, 7 failed".
@@ -152,7 +165,7 @@ package struct RunSummary: Sendable {
             + [damage.existingTextNote, LowConfidencePages.note(otherLanguage: otherLanguagePages)].compactMap(\.self)
         let count: Int = reviewed.count
         guard count > 0 else { return lines }
-        let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page in
+        let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page, _ in
             "  \(HumanText.printable(source.text)) page \(page.number): accuracy \(page.accuracy)%, \(page.text(after: quality))"
         }
         let heading: String = "to review: \(HumanText.count(UInt64(count))) page\(count == 1 ? "" : "s")"

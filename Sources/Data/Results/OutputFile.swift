@@ -172,7 +172,7 @@ package final class OutputFile: ByteOutput {
 extension CPath {
 
     /// The whole of a small file; nil where it is not there, cannot be read or is larger than `limit`.
-    static func contents(of path: [UInt8], limit: Int) -> [UInt8]? {
+    package static func contents(of path: [UInt8], limit: Int) -> [UInt8]? {
         guard let file = try? FileDescriptor.open(bytes: path) else { return nil }
         defer { file.release() }
         return (try? file.read(upTo: limit + 1)).flatMap { $0.count <= limit ? $0 : nil }

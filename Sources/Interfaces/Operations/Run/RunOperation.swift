@@ -248,8 +248,7 @@ private final class RunOperation: Sendable {
             }
             let obstacle = try await follow(tally.batch, writer, admin)
             var summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
-            summary.quality = writer.quality
-            if let folder = request.folder { try writeReviewList(of: &summary, in: folder) }
+            try writer.writeReviewList(of: &summary, overwrites: request.overwrites)
             if obstacle == nil {
                 let prefixes: [[UInt8]] = await scopes(of: input.prefixes)
                 // The queue's thread must not be the last owner: the writer cleans up when it is released.
@@ -261,18 +260,6 @@ private final class RunOperation: Sendable {
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
                 lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
-    }
-
-    /// Writes the pages to review beside the documents. Without any, it only empties the list of an earlier run.
-    private func writeReviewList(of summary: inout RunSummary, in folder: [UInt8]) throws {
-        let path: [UInt8] = folder + Array("/pages-to-review.tsv".utf8)
-        guard summary.lowConfidencePages > 0 || FileStatus(path) != nil else { return }
-        let file = try OutputFile(path: path)
-        defer { file.abandon() }
-        file.keepsEdits = !request.overwrites
-        for line in summary.reviewList { try file.write(Array(line.utf8) + [0x0A]) }
-        try file.finish()
-        summary.reviewListName = SourceReference(bytes: path).text
     }
 
     /// What the sources under S3 prefixes begin with. The results of `scans-closed/` are not stale to a run of `scans`.

@@ -41,7 +41,10 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
     private let kinds: [TreeKind]
-    private(set) var quality: String?
+    private var quality: String?
+    /// Of the folder's list of pages to review, and its lines before this run.
+    private let reviewPath: [UInt8]?
+    private let earlierReviews: [String]
     /// Nil without a folder.
     private var unfinished: UnfinishedRuns?
     private let inputs: [UnfinishedRuns.Input]
@@ -49,6 +52,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     var isSubmitted: Bool = false
     /// Of this pass.
     private var tableCount: Int = 0
+    private static let reviewByteLimit: Int = 1 << 30
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
     private static let restFactor = 20
     private static let shortestRest = Duration.seconds(2)
@@ -68,6 +72,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         isFiltered = !request.list.filter.isEmpty
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         kinds = request.kinds
+        reviewPath = request.folder.map { $0 + "/pages-to-review.tsv".utf8 }
+        earlierReviews = try reviewPath.map(Self.reviews) ?? []
         var style = DocumentStyle(
             isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
         style.base = base
@@ -92,6 +98,16 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
                 ? .stream(try DocumentStream(request.kinds.first ?? .text, style: style, to: file ?? stream)) : .export
         }
         for file in files { file.keepsEdits = !request.overwrites }
+    }
+
+    /// The lines of a review list, without those of scans that are gone.
+    private static func reviews(at path: [UInt8]) throws -> [String] {
+        guard let bytes = FileStatus(path) == nil ? [] : CPath.contents(of: path, limit: reviewByteLimit) else {
+            throw OperationError("\(SourceReference(bytes: path).text) cannot be read", hint: "move it away")
+        }
+        return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).map(String.init).filter {
+            !$0.hasPrefix("/") || !RunInput.isMissing(Array($0.utf8.prefix { $0 != UInt8(ascii: "\t") }))
+        }
     }
 
     /// Removes the temporary files of the outputs that were not finished.
@@ -150,7 +166,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     ///   - isLast: whether every job must be there; before, what no node answers for comes with a later pass.
     ///   - lacksJobs: the batch is known to be incomplete, even if no job is pending.
     func pass(_ admin: AdminClient, batch: String, isLast: Bool, lacksJobs: Bool = false) async throws -> RunSummary {
-        summary = RunSummary()
+        summary = RunSummary(earlierList: earlierReviews)
         (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
         exportRuns = isLast || report == nil ? [] : nil
@@ -171,6 +187,18 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             context.report(.warning("the earlier output may have been edited, so it was kept as \(name)"))
         }
         return summary
+    }
+
+    /// Writes the pages to review beside the documents, unless there are none and never were any.
+    func writeReviewList(of summary: inout RunSummary, overwrites: Bool) throws {
+        summary.quality = quality
+        guard let reviewPath, summary.lowConfidencePages > 0 || !earlierReviews.isEmpty else { return }
+        let file = try OutputFile(path: reviewPath)
+        defer { file.abandon() }
+        file.keepsEdits = !overwrites
+        for line in summary.reviewList { try file.write(Array(line.utf8) + [0x0A]) }
+        try file.finish()
+        summary.reviewListName = SourceReference(bytes: reviewPath).text
     }
 
     private func requireAllSources() throws {
