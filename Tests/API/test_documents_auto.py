@@ -40,7 +40,7 @@ class AutoTest(DocumentTest):
         scan = self.write("swedish.png", png(pdf(f"BT /F 10 Tf 14 TL 10 140 Td {lines} ET", size="520 160"), 250))
         note = "1 page seems to be in a language that is not installed"
         [row] = self.rows(scan)
-        self.assertIn("seems to be in the language swe, for which no model is installed", row["remark"])
+        self.assertIn("seems to be in the language swe, for which the batch has no model", row["remark"])
         self.assertIn(note, self.ocr("status", *self.batch).stdout)
         self.assertEqual(json.loads(self.ocr("status", "--json").stdout)["work"]["other_language_pages"], 1)
         self.assertRegex(self.ocr("run", scan).stderr, f"(?s)the language swe.*{note}")
@@ -63,6 +63,18 @@ class AutoTest(DocumentTest):
     def test_it_is_the_default_of_plan(self) -> None:
         ran = command("plan", self.write("notice.webp", NOTICE), "-j", "1", "--json", cwd=self.folder, NODE_QUALITY="")
         self.assertEqual(json.loads(ran.stdout)["quality"], "auto")
+
+    def test_a_second_pass_at_auto_detects_the_language(self) -> None:
+        self.ocr("submit", self.write("french.jpg", FRENCH.read_bytes()), *self.batch, "--quality", "plain")
+        self.ocr("wait", *self.batch)
+        self.ocr("redo", *self.batch, "--below-accuracy", "100", "--quality", "auto")
+        self.ocr("wait", *self.batch)
+        self.assertEqual(json.loads(self.ocr("export", *self.batch).stdout)["found_language"], "fra")
+
+    def test_a_flag_that_auto_overrides_is_reported(self) -> None:
+        scan = self.write("notice.webp", NOTICE)
+        for verb in ["run"], ["submit", *self.batch]:
+            self.assertIn("only at quality plain", self.ocr(*verb, scan, "--no-rotate-pages").stderr)
 
     def test_plain_is_english_and_does_not_become_the_default_of_its_sources(self) -> None:
         scan = self.write("french.jpg", FRENCH.read_bytes())
@@ -96,6 +108,7 @@ class RunTest(unittest.TestCase):
             XDG_STATE_HOME=str(self.folder / "state"),
         )
         self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.said = ran.stderr
         return int(json.loads(ran.stdout)["recognised"])
 
     def test_a_plain_folder_continues_until_auto_is_asked_for(self) -> None:
@@ -112,6 +125,17 @@ class RunTest(unittest.TestCase):
         self.assertEqual(self.recognised("", "scans"), 1)
         self.install("deu")
         self.assertEqual(self.recognised("", "scans"), 0)
+
+    def test_a_new_language_is_used_when_auto_is_asked_for(self) -> None:
+        (self.folder / "scans/1.webp").unlink()
+        (self.folder / "scans/french.jpg").write_bytes(FRENCH.read_bytes())
+        self.assertEqual(self.recognised("", "scans"), 1)
+        self.install("fra")
+        self.assertEqual(self.recognised("", "scans"), 0)
+        self.assertIn("to use fra too, add --quality auto", self.said)
+        self.assertEqual([self.recognised("", "scans", "--quality", "auto") for _ in range(2)], [1, 0])
+        self.assertEqual(self.recognised("", "scans"), 0)
+        self.assertNotIn("fra", self.said.replace(str(self.folder), ""))
 
     def test_pages_are_read_and_deduplicated_without_the_orientation_model(self) -> None:
         (self.folder / "models/osd.traineddata").unlink()

@@ -117,6 +117,10 @@ package struct RecognitionRequest: Sendable {
         if options["coordinates"] != nil, Set(outputs).isDisjoint(with: [.hocr, .alto, .tsv, .words]) {
             warnings.append("the option coordinates has no effect without an output with boxes")
         }
+        for name in ["rotate_pages", "deskew"] where options[name] == "false" && options["quality"] != "plain" {
+            warnings.append(
+                "\(name)=false holds only at quality plain; coordinates=source keeps boxes on the file's pixels")
+        }
         return warnings
     }
 

@@ -119,6 +119,9 @@ package struct SubmitCommand: AsyncParsableCommand {
                 if case .watching(let watches) = event { return report(watches, isFinal: !readsInput) }
                 Output.show(event, showsProgress: !json)
             }
+            for text in recognition.request.warnings(forOutputs: Profile.Output.allCases) {
+                Output.show(.warning(text))
+            }
             var request = SubmitRequest(watch ? list : try await context.findingManifest(in: list), recognition.request)
             (request.batch, request.priority, request.sink, request.isDryRun) = (batch, priority, sink, dryRun)
             let seconds = interval.map { UInt32(clamping: $0.milliseconds / 1_000) } ?? 0

@@ -103,6 +103,10 @@ extension AdminService {
         guard sink == batch.sink, asked.isEmpty || [language, meant].contains(batch.language) else {
             return false
         }
+        // A run that names auto asks for the models that there are now.
+        if header.exactOptions, header.profile.namesQuality, try await !admissions.newerModels(than: batch).isEmpty {
+            return false
+        }
         var omitted: Profile = header.exactOptions ? facts.defaultProfile(continuing: batch.profile) : batch.profile
         // Further outputs do not change the text.
         omitted.outputs = batch.profile.outputs

@@ -17,6 +17,8 @@ package struct RedoParameters: Hashable, Sendable {
     package let language: String?
     /// What differs from the first pass, by the names of `Profile.options`; all are valid.
     private let options: [String: String]
+    /// What `Profile.Quality.auto` may use, as the node that took the command has recorded it.
+    private let autoModels: String?
 
     /// The fallback engine that is to read the pages; nil if there is none.
     package var reader: String? { options["reader"].flatMap { $0.isEmpty ? nil : $0 } }
@@ -32,7 +34,8 @@ package struct RedoParameters: Hashable, Sendable {
         threshold = request.threshold
         language = request.hasLanguage ? request.language : nil
         // The same again would give the same.
-        let asked = try request.asked
+        var asked = try request.asked
+        autoModels = asked.removeValue(forKey: Profile.recordedModels.name)
         options = language == nil && asked.isEmpty ? ["models": Profile.ModelSet.best.rawValue] : asked
         guard options["outputs"] == nil else {
             throw OperationError.badUsage("a second pass has the outputs of the first")
@@ -49,7 +52,13 @@ package struct RedoParameters: Hashable, Sendable {
         profile.reader = nil
         // The recorded languages are those of the first pass's set of models.
         if options["models"] != nil { profile.autoModels.removeAll { $0 != Profile.lineModel } }
+        if let autoModels { _ = Profile.recordedModels.set(&profile, autoModels) }
         return (try? profile.applying(options)) ?? profile
+    }
+
+    /// The language of a job's second pass. English may only have been the default of a fixed level, so `auto` detects it.
+    func language(after first: String, at quality: Profile.Quality) -> String {
+        language ?? (autoModels != nil && quality != .auto && first == "eng" ? LanguageSpecification.automatic : first)
     }
 
     /// The name of the second-pass batch, such as "letters.redo-best-deu" or "letters.redo-better-psm6". The same
@@ -61,6 +70,7 @@ package struct RedoParameters: Hashable, Sendable {
         let named: [String?] = [
             first.id.name + ".redo", others.removeValue(forKey: "models"), others.removeValue(forKey: "quality"),
             language?.replacing("/", with: "-"), others.removeValue(forKey: "reader"), isTurned ? "turned" : nil,
+            autoModels.map { String(InventoryHash.of(Array($0.utf8)) >> 48, radix: 16) },
         ]
         let parts: [String] = Profile.options.compactMap { option in
             others[option.name].map { value in
@@ -91,6 +101,14 @@ extension AdminService {
                 // Throws for an ambiguous name, which must not be left to each node's own file.
                 request.language = try await sinks.models.pinned(request.language, in: .cluster)
             }
+        }
+        if try request.asked["quality"] == Profile.Quality.auto.rawValue {
+            var profile = Profile(quality: .auto)
+            profile.models = try request.asked["models"].flatMap(Profile.ModelSet.init) ?? .fast
+            profile.autoModels = admissions.autoModels(
+                for: profile, language: request.hasLanguage ? request.language : LanguageSpecification.automatic,
+                try await questions.survey())
+            request.options += .init([Profile.recordedModels.name: Profile.recordedModels.text(profile)])
         }
         let parameters = try RedoParameters(request)
         guard request.jobs.isEmpty else { return try await redo(jobsOf: request, parameters, response) }
@@ -264,7 +282,7 @@ struct SecondPass {
     private mutating func take(_ job: JobSpecification, filePageCount: Int?) async throws -> Bool {
         var specification = job
         progress.found += 1
-        let language = parameters.language ?? specification.language
+        let language: String = parameters.language(after: specification.language, at: first.profile.quality)
         guard language != specification.language || profile != first.jobProfile else {
             progress.same += 1
             return false

@@ -115,7 +115,7 @@ extension AdminService {
                 progress.copies = 1
                 progress.wantedCopies = 1
                 progress.recordsSubmissions = true
-                if !header.dryRun { progress.note = try await admissions.upgradeNote(for: header, in: batch) }
+                if !header.dryRun { progress.note = try await admissions.defaultsNote(for: header, in: batch) }
                 progress.listsPrefixes = await call.intake?.listing != nil
                 try await call.answers.send(SubmissionAnswer(told: progress))
             case .chunk(let chunk):
@@ -189,11 +189,9 @@ extension AdminService {
         // Set for a batch that begins new work at quality auto.
         var survey: ClusterSurvey?
         if existing == nil, profile.quality == .auto {
-            if let earlier = try await continuedProfile(header, name: naming.name, sink: sink) {
-                profile = try header.profile.applied(to: facts.defaultProfile(continuing: earlier))
-            } else if !header.dryRun {
-                survey = try await questions.survey()
-            }
+            let earlier: Profile? = try await continuedProfile(header, name: naming.name, sink: sink)
+            if let earlier { profile = try header.profile.applied(to: facts.defaultProfile(continuing: earlier)) }
+            if profile.quality != earlier?.quality, !header.dryRun { survey = try await questions.survey() }
         }
         if !header.profile.namesQuality, survey?.nodesWithoutAuto.isEmpty == false { profile.quality = .plain }
         try await admissions.requireModels(for: profile)

@@ -46,8 +46,21 @@ extension Admissions {
         return languages + (hasLineModel ? [Profile.lineModel] : [])
     }
 
-    /// Tells a submission that it has not got the default quality level because of an upgrade; empty otherwise.
-    func upgradeNote(for header: Ocr_V1_SubmitHeader, in batch: Batch) async throws -> String {
+    /// The models that a new batch would record, and that one at quality auto lacks.
+    func newerModels(than batch: Batch) async throws -> [String] {
+        guard batch.profile.quality == .auto else { return [] }
+        let models: [String] = autoModels(for: batch.profile, language: batch.language, try await questions.survey())
+        return models.filter { !batch.profile.autoModels.contains($0) }
+    }
+
+    /// Tells a submission that its batch has less than the default would now give; empty otherwise.
+    func defaultsNote(for header: Ocr_V1_SubmitHeader, in batch: Batch) async throws -> String {
+        let newer: [String] = try await newerModels(than: batch)
+        guard newer.isEmpty else {
+            return "the batch keeps the models that it began with; to use \(newer.joined(separator: ", ")) too, "
+                + (header.exactOptions
+                    ? "add --quality auto, which reads all files again" : "use `node redo --quality auto`")
+        }
         guard !header.profile.namesQuality, facts.defaultProfile.quality == .auto, batch.profile.quality == .plain,
             let older = try await questions.survey().nodesWithoutAuto.first
         else { return "" }
