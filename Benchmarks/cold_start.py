@@ -27,7 +27,7 @@ TARGET = 1.2
 WHAT = "cold run of one line: CPU against tesseract"
 
 
-def take_turns(settings: Settings, home: Path) -> tuple[float, float]:
+def take_turns(settings: Settings, home: Path, quality: str) -> tuple[float, float]:
     """The CPU seconds of `run`, with its node and workers, and of `tesseract`. `home` holds the self-test cache."""
     environment = recogniser_environment() | {
         "TESSDATA_PREFIX": tessdata_folder(),
@@ -37,20 +37,20 @@ def take_turns(settings: Settings, home: Path) -> tuple[float, float]:
         "NODE_DATA_DIR": str(home / "none"),
     }
     ours, theirs = (run(command, settings.limit_seconds, env=environment, cwd=home) for command in (
-        [str(Path(product_binary(settings, "node")).resolve()), "run", str(LINE)],
+        [str(Path(product_binary(settings, "node")).resolve()), "run", str(LINE), "--quality", quality],
         [system_tool("tesseract", "tesseract-ocr"), str(LINE), "stdout"],
     ))
-    if not ours.out.strip() or ours.out.strip() != theirs.out.strip():
+    if not ours.out.strip() or (quality == "plain" and ours.out.strip() != theirs.out.strip()):
         raise Failed(f"run reads {ours.out!r} in {LINE.name}, and tesseract {theirs.out!r}")
     return ours.cpu_seconds, theirs.cpu_seconds
 
 
-def measure(settings: Settings, scratch: Path, is_cached: bool) -> Row:
-    what = WHAT if is_cached else f"{WHAT}, with an empty self-test cache"
+def measure(settings: Settings, scratch: Path, quality: str, is_cached: bool) -> Row:
+    what = f"{WHAT}, at {quality}" + ("" if is_cached else ", with an empty self-test cache")
     rounds: list[tuple[float, float]] = []
     for _ in range(settings.rounds):
         # One call lasts only a few ticks of the clock that counts CPU time.
-        calls = [take_turns(settings, scratch if is_cached else Path(tempfile.mkdtemp(dir=scratch)))
+        calls = [take_turns(settings, scratch if is_cached else Path(tempfile.mkdtemp(dir=scratch)), quality)
                  for _ in range(LINE_CALLS)]
         ours, theirs = (sum(call[side] for call in calls) / LINE_CALLS for side in (0, 1))
         say(f"{what}: {ours:.3f} s against {theirs:.3f} s")
@@ -64,8 +64,9 @@ def add_rows(settings: Settings, report: Report) -> None:
     try:
         with Scratch() as scratch:
             # Fills the self-test cache and the page cache.
-            take_turns(settings, scratch)
-            report.rows += [measure(settings, scratch, is_cached) for is_cached in (True, False)]
+            take_turns(settings, scratch, "auto")
+            for quality, is_cached in ("auto", True), ("plain", True), ("plain", False):
+                report.rows.append(measure(settings, scratch, quality, is_cached))
     except (Unavailable, Failed, OSError) as error:
         say(str(error))
         report.unmeasured(WHAT, "≤", TARGET, str(error))
