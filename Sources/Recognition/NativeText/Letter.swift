@@ -48,6 +48,8 @@ private enum Rules {
     static let copyRise: Double = 0.2
     /// In pixels: the cells in which copies are sought.
     static let cellSide: Double = 64
+    /// In ems. An accent lies no further from the baseline of its letter.
+    static let accentRise: Double = 0.8
     /// In ems: how far a drawn space moves the next letter.
     static let spaceWidths: ClosedRange<Double> = 0.03...1.5
     /// In ems: the usual room behind the ink of a letter, and the credible medians of a font's letters.
@@ -59,6 +61,8 @@ private enum Rules {
     static let eastAsian: ClosedRange<UInt32> = 0x3000...0xD7FF
     static let stackSteps: ClosedRange<Double> = 0.8...1.3
     static let stackCount: Int = 3
+    /// In ems. The glyphs of vertical script hang from the top of their em.
+    static let verticalTop: Double = 0.88
 
     /// The combining form of each accent that is drawn as a glyph of its own.
     static let accents: [Unicode.Scalar: Unicode.Scalar] = Dictionary(
@@ -76,6 +80,7 @@ extension PageDrawing {
     func letters(_ wanted: Visibility, _ visibility: [Visibility]) -> [Letter] {
         var letters: [Letter] = []
         var originals: [SIMD3<Int>: [Int]] = [:]
+        var sources: [Int?] = []
         var space: Letter?
         let (advances, stacked) = (advances(), stackedGlyphs())
         for index in glyphs.indices {
@@ -101,8 +106,10 @@ extension PageDrawing {
             }
             letter.followsSpace = space.map { letter.isSetOff(by: $0) } ?? false
             space = nil
-            if !repeats(letter, among: letters, &originals) { letters.append(letter) }
+            sources.append(original(of: letter, among: letters, &originals))
+            letters.append(letter)
         }
+        letters = letters.indices.filter { !repeats($0, sources, letters) }.map { letters[$0] }
         applyActualTexts(to: &letters)
         return withAccentsJoined(letters)
     }
@@ -137,8 +144,7 @@ extension PageDrawing {
         var (origin, along) = (SIMD2(glyph.x, glyph.y), SIMD2(glyph.along_x, glyph.along_y))
         var up = SIMD2(glyph.up_x, glyph.up_y)
         if isVertical {
-            // The glyphs of vertical script hang from the top of their em.
-            origin += Letter.ascent * up + (1 - Letter.ascent) * along
+            origin += Rules.verticalTop * up + (1 - Letter.ascent) * along
             (along, up) = (-up, along)
         }
         let width = (along * along).sum().squareRoot()
@@ -153,8 +159,19 @@ extension PageDrawing {
             isVertical: isVertical)
     }
 
-    /// Whether a letter is a copy of an earlier one. If it is none, it is entered in `originals`.
-    private func repeats(_ letter: Letter, among letters: [Letter], _ originals: inout [SIMD3<Int>: [Int]]) -> Bool {
+    /// Whether a letter is a copy to be left out. Two texts that print over each other share a letter here and there too,
+    /// but not its neighbours.
+    ///
+    /// - Parameter sources: for each letter, the index of the one that it may be a copy of.
+    private func repeats(_ index: Int, _ sources: [Int?], _ letters: [Letter]) -> Bool {
+        guard let source = sources[index] else { return false }
+        let hasCopyBeside = sources[index - 1] != nil || index + 1 < sources.count && sources[index + 1] != nil
+        let isExact = letters[source].origin == letters[index].origin
+        return hasCopyBeside || isExact || source == index - 1
+    }
+
+    /// The index of the letter that one may be a copy of. Without such a letter, it is entered in `originals`.
+    private func original(of letter: Letter, among letters: [Letter], _ originals: inout [SIMD3<Int>: [Int]]) -> Int? {
         func cell(_ point: SIMD2<Double>) -> SIMD3<Int> {
             let bounded = (point / Rules.cellSide).clamped(lowerBound: .zero, upperBound: SIMD2(repeating: 1e6))
             return SIMD3(Int(bounded.x), Int(bounded.y), Int(shapes[letter.shape].text.first?.value ?? 0))
@@ -164,12 +181,12 @@ extension PageDrawing {
         for x in low.x...high.x {
             for y in low.y...high.y {
                 for index in originals[SIMD3(x, y, low.z)] ?? [] where isCopy(letter, of: letters[index]) {
-                    return true
+                    return index
                 }
             }
         }
         originals[cell(letter.origin), default: []].append(letters.count)
-        return false
+        return nil
     }
 
     private func isCopy(_ letter: Letter, of other: Letter) -> Bool {
@@ -233,7 +250,7 @@ extension PageDrawing {
                 let base = given[candidate]
                 let along = ((SIMD2(middle.x, middle.y) - base.origin) * base.direction).sum()
                 return (0...max(base.advance, 0)).contains(along)
-                    && abs(base.offset(to: accent).rise) < Letter.ascent * base.size
+                    && abs(base.offset(to: accent).rise) < Rules.accentRise * base.size
             }
             guard let base = carrier ?? (text[0].isCombining && !accent.followsSpace ? previous : nil) else { continue }
             letters[base].accents += accent.actualText ?? text.map { Rules.accents[$0] ?? $0 }
