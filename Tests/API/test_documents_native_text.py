@@ -11,7 +11,7 @@ from reportlab.pdfbase.pdfmetrics import registerFont, stringWidth
 from reportlab.pdfbase.ttfonts import TTFont
 from reportlab.pdfgen.canvas import Canvas
 
-from documents import DocumentTest, image, pdf, stream, tool, typeset
+from documents import DocumentTest, image, pdf, png, stream, tool, typeset
 
 # No model reads these from pixels.
 EXACT = "Kjrgrd IO01-l1O0"
@@ -419,6 +419,20 @@ class NativeTextTests(DocumentTest):
         for size in 9, 10:
             written = tool("pdftotext", self.folder / f"out/{size}.pdf.pdf", "-").decode()
             self.assertNotIn("48213977", written + (self.folder / f"out/{size}.pdf.txt").read_text())
+
+    def test_the_layer_of_an_inverted_scan_does_not_replace_its_upright_reading(self) -> None:
+        line = "The register of the port lists a new ship and its old owner"
+        lines = f"({line}) ' " * 12
+        scan = png(pdf(f"-1 0 0 -1 300 200 cm BT /F 10 Tf 14 TL 10 190 Td {lines} ET", size="300 200"), 250)
+        self.ocr("run", self.write("scan.png", scan), "-o", "layered.pdf")
+        [row] = self.rows("layered.pdf", "--quality", "auto")
+        self.assertEqual(row["text"].split(), line.split() * 12)
+
+    def test_a_layer_in_another_language_does_not_replace_the_accents_of_a_known_word(self) -> None:
+        text = "BT /F 12 Tf 12 50 Td (Die Leute aus dem Dorf {} nicht mehr) Tj 0 -24 Td (mit der Bahn fahren) Tj ET"
+        document = scanned(text.format("k\\366nnen"), text.format("k\\351nnen"), "Helvetica/Encoding/WinAnsiEncoding")
+        [row] = self.rows(self.write("in.pdf", document), "-l", "deu")
+        self.assertIn("können", row["text"])
 
     def test_text_on_a_picture_of_itself_is_there_once(self) -> None:
         lines = ["The register lists the anchor", f"{EXACT} paid 4,250", "and the bridge was repaired"]

@@ -183,9 +183,13 @@ package struct LayerMerge {
         _ layer: [Line], _ pairs: WordPairs, isLayerBetter: Bool, _ model: ModelKnowledge, isShown: (Word, Line) -> Bool
     ) -> [Choice] {
         let lines = layer.flatMap { line in line.words.map { _ in line } }
+        // An engine that met the whole page from the side or upside down has made nonsense of what reads well now.
+        let isMisoriented =
+            layer.uprightTurns != 0
+            && pairs.read.count { $0.confidence >= Evidence.confident }.isMost(of: pairs.read.count)
         let single = pairs.layer.indices.map { index in
             // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
-            let isUpright = lines[index].quarterTurns == 0
+            let isUpright = lines[index].quarterTurns == 0 || isMisoriented
             return isLayerBetter || !isUpright
                 ? choiceForBetterLayer(index, pairs, isUpright: isUpright, model) {
                     isShown(pairs.layer[index], lines[index])
@@ -232,7 +236,11 @@ package struct LayerMerge {
         let makesMoreSense = own != other && model.knows(word.text) && isQuestionable
         if isOneToOne, !own.isEmpty, Alignment.similarity(own, other) >= Rules.similarShare {
             let hasOtherLetters = word.text.unicodeScalars.contains { $0.isLetter && !model.hasCharacter($0) }
-            let restoresLetters = hasOtherLetters && other.count >= own.count && (pairs.isReliable || own == other)
+            let losesLetters =
+                !isNonsense
+                && near.contains { $0.text.contains { !$0.isASCII && $0.isLetter && !word.text.contains($0) } }
+            let restoresLetters =
+                hasOtherLetters && !losesLetters && other.count >= own.count && (pairs.isReliable || own == other)
             let isLikelier = pairs.isReliable && confidence < Evidence.plausible && !isVouchedFor
             if restoresLetters || makesMoreSense || isLikelier, own == other || isShown() { return .respelled }
         }
