@@ -48,7 +48,7 @@ package struct RunSummary: Sendable {
         let rows: [[String]] = earlierList.dropFirst().map {
             $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
         }
-        otherReviews = Dictionary(grouping: rows.filter { $0.count == Self.reviewHeading.count }) { $0[0] }
+        otherReviews = Dictionary(grouping: rows.filter { $0.count >= Self.reviewHeading.count }) { $0[0] }
     }
 
     /// Counts jobs that have not ended and have no record, as in a sink.

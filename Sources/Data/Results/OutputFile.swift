@@ -17,6 +17,8 @@ package final class OutputFile: ByteOutput {
     package private(set) var digest = StreamDigest()
     /// Whether an existing file that no `OutputFile` has left that way is kept as PATH~.
     package var keepsEdits: Bool = false
+    /// Stands for what the file is made from. With `keepsEdits`, a file of another owner is kept too.
+    package var owner: UInt64 = 0
     /// Where `finish` has put that file.
     package private(set) var editsPath: [UInt8]?
     private static let bufferByteCount = 256 << 10
@@ -112,14 +114,16 @@ package final class OutputFile: ByteOutput {
     }
 
     private func keepEdits(at path: [UInt8]) throws(ExportError) {
-        file_set_mark(descriptor, digest.prefix)
+        file_set_mark(descriptor, digest.prefix ^ owner)
         // Without extended attributes, every earlier output would look like an edit.
-        guard file_mark(descriptor) == digest.prefix, let earlier = try? FileDescriptor.open(bytes: path) else {
+        guard file_mark(descriptor) == digest.prefix ^ owner, let earlier = try? FileDescriptor.open(bytes: path) else {
             return
         }
         defer { earlier.release() }
         let found: StreamDigest = try FileDigest.of(earlier.rawValue)
-        guard found.byteCount > 0, ![digest.prefix, file_mark(earlier.rawValue)].contains(found.prefix) else { return }
+        guard found.byteCount > 0, ![digest.prefix, file_mark(earlier.rawValue) ^ owner].contains(found.prefix) else {
+            return
+        }
         editsPath = Self.setAside(path, in: AT_FDCWD)
         guard editsPath == nil else { return }
         throw ExportError("\(SourceReference(bytes: path).text) is in the way", hint: "move it, or add --overwrite")

@@ -12,7 +12,7 @@ internal import Glibc
 package struct UnfinishedRuns {
     /// One argument of a run.
     package struct Input: Hashable {
-        let source: [UInt8]
+        package let source: [UInt8]
         /// Empty for all files below the source; otherwise patterns, or a word for a list of other files.
         let selection: [UInt8]
 

@@ -88,6 +88,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             try unfinished?.begin(inputs)
             target = .folder(documents)
             files = try request.exports.map { try OutputFile(path: folder + "/".utf8 + ($0.name ?? [])) }
+            for file in files { file.owner = InventoryHash.of(inputs.flatMap { $0.source + [0] }) }
             exports = zip(request.exports, files).map { ($0, $1) }
         } else {
             let file: OutputFile? = try request.file.map { try OutputFile(path: $0) }
@@ -184,7 +185,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         for run in exportRuns { try run.finish() }
         for kept in files.compactMap(\.editsPath) {
             let name: String = HumanText.printable(SourceReference(bytes: kept).text)
-            context.report(.warning("the earlier output may have been edited, so it was kept as \(name)"))
+            context.report(
+                .warning("the earlier output may have been edited or be of other sources, so it was kept as \(name)"))
         }
         return summary
     }
