@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 from typing import Any
@@ -99,14 +100,17 @@ class RunTest(unittest.TestCase):
             model = next(Path("/usr/share").glob(f"tesseract-ocr/*/tessdata/{name}.traineddata"))
             (self.folder / "models" / model.name).symlink_to(model)
 
-    def recognised(self, default: str, *arguments: str) -> int:
-        ran = command(
+    def ran(self, default: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return command(
             *("run", *arguments, "--to", "out", "--json", "-j", "1", "--source-patience", "1s"),
             cwd=self.folder,
             NODE_QUALITY=default,
             TESSDATA_PREFIX=str(self.folder / "models"),
             XDG_STATE_HOME=str(self.folder / "state"),
         )
+
+    def recognised(self, default: str, *arguments: str) -> int:
+        ran = self.ran(default, *arguments)
         self.assertEqual(ran.returncode, 0, ran.stderr)
         self.said = ran.stderr
         return int(json.loads(ran.stdout)["recognised"])
@@ -136,6 +140,19 @@ class RunTest(unittest.TestCase):
         self.assertEqual([self.recognised("", "scans", "--quality", "auto") for _ in range(2)], [1, 0])
         self.assertEqual(self.recognised("", "scans"), 0)
         self.assertNotIn("fra", self.said.replace(str(self.folder), ""))
+
+    def test_a_language_that_was_removed_is_named(self) -> None:
+        self.install("fra")
+        self.assertEqual(self.recognised("", "scans"), 1)
+        (self.folder / "models/fra.traineddata").unlink()
+        self.assertIn("the batch also detects fra, which no node has", self.ran("", "scans").stderr)
+
+    def test_the_results_of_other_sources_are_kept(self) -> None:
+        (self.folder / "2.gif").write_bytes(SCAN)
+        for source in "scans", "scans", "2.gif":
+            self.recognised("plain", source, "--format", "jsonl")
+        kept = {path.name: json.loads(path.read_text())["source"][-5:] for path in self.folder.glob("out/results*")}
+        self.assertEqual(kept, {"results.jsonl": "2.gif", "results.jsonl~": ".webp"})
 
     def test_pages_are_read_and_deduplicated_without_the_orientation_model(self) -> None:
         (self.folder / "models/osd.traineddata").unlink()
@@ -176,3 +193,17 @@ class ContinuationTest(unittest.TestCase):
             node.kill()
             # Only the sink knows the next batch.
             shutil.rmtree(node.data)
+
+
+class MixedClusterTest(unittest.TestCase):
+    def test_a_node_with_fewer_languages_takes_only_jobs_that_it_reads_alike(self) -> None:
+        folder = scratch(self.addCleanup)
+        (folder / "models").mkdir()
+        english = next(Path("/usr/share").glob("tesseract-ocr/*/tessdata/eng.traineddata"))
+        (folder / "models" / english.name).symlink_to(english)
+        full = Node(folder / "full", self.addCleanup, quality="")
+        Node(folder / "bare", self.addCleanup, f'[ocr]\ntessdata = "{folder}/models"\n', seed=full, quality="")
+        until("both have joined", lambda: "2 of 2 nodes alive" in full.run("status"))
+        full.run("submit", FRENCH, "--batch", "b")
+        full.run("wait", "--batch", "b")
+        self.assertEqual(json.loads(full.run("export", "--batch", "b"))["language"], "fra")

@@ -32,7 +32,7 @@ extension Coordinator {
         return QueueEntry(
             key: record.key, position: position, language: record.specification.language, models: profile.models,
             origin: fetchOrigin(of: record.specification), reader: profile.reader,
-            support: JobRequirement.support(for: profile),
+            support: JobRequirement.support(for: profile, language: record.specification.language),
             source: record.specification.source)
     }
 
@@ -63,7 +63,8 @@ extension Coordinator {
         guard !isBroken(by: .takeWhatCannotBeRead) else { return nil }
         let language = JobRequirement.language(record.specification.language, profile.models)
         if !canMeet(language) { return language }
-        if let need = JobRequirement.support(for: profile).first(where: { !canMeet($0) }) { return need }
+        let support: [JobRequirement] = JobRequirement.support(for: profile, language: record.specification.language)
+        if let need = support.first(where: { !canMeet($0) }) { return need }
         return profile.reader.map(JobRequirement.reader).flatMap { canMeet($0) ? nil : $0 }
     }
 
@@ -172,7 +173,8 @@ extension Coordinator {
                 let profile = batch.jobProfile
                 let needs: [JobRequirement] =
                     [.language(batch.language, profile.models)] + (profile.reader.map { [.reader($0)] } ?? [])
-                for need in needs + JobRequirement.support(for: profile) where !canMeet(need) {
+                for need in needs + JobRequirement.support(for: profile, language: batch.language) where !canMeet(need)
+                {
                     thief.lacked.insert(need)
                 }
             }

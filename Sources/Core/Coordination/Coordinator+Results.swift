@@ -109,7 +109,8 @@ extension Coordinator {
         let isLacking =
             failure.code == .languageUnavailable
             && (!configuration.abilities.canRead(current.specification.language, assignment.profile.models)
-                || !JobRequirement.support(for: assignment.profile).allSatisfy(canMeet)
+                || !JobRequirement.support(for: assignment.profile, language: current.specification.language)
+                    .allSatisfy(canMeet)
                 || !(assignment.profile.reader.map(configuration.hasReader) ?? true)
                 || current.lastFailure?.failure.code != .languageUnavailable)
         let isCounted = failure.code != .sourceUnreachable && !isLacking

@@ -17,12 +17,14 @@ package enum JobRequirement: Hashable, Comparable, Sendable {
     package static let orientationModel: String = "osd"
 
     /// The files and options that jobs of a profile need besides the models of their language.
-    package static func support(for profile: Profile) -> [JobRequirement] {
+    package static func support(for profile: Profile, language: String) -> [JobRequirement] {
         var needs: [JobRequirement] = profile.laterPairs.filter { $0.name != Profile.recordedModels.name }.map {
             .option($0)
         }
         if profile.quality == .auto, profile.needsLineModel { needs.append(.option(.bestQuality)) }
-        needs += profile.autoLanguages.map { .language($0, profile.models) }
+        if language == LanguageSpecification.automatic {
+            needs += profile.autoLanguages.map { .language($0, profile.models) }
+        }
         if profile.requiresDetector { needs.append(.language(orientationModel, .fast)) }
         if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
             needs.append(.language(orientationModel, profile.models))

@@ -34,7 +34,8 @@ package enum LowConfidencePages {
     package static func note(otherLanguage count: UInt64) -> String? {
         guard count > 0 else { return nil }
         return "\(HumanText.count(count)) \(count == 1 ? "page seems" : "pages seem") to be in a language that is not "
-            + "installed or was not selected: use `node models install fast NAME`, then `run` or `redo` with --quality auto"
+            + "installed or was not selected: use `node models install fast NAME`, then --quality auto with `run`, "
+            + "or with `redo --below-accuracy 100`"
     }
 }
 

@@ -180,10 +180,14 @@ package final class MachineFaults: Sendable {
 
     private var isStopped: Bool { state.withLock { $0.isStopped } }
 
+    private func support(for assignment: Assignment) -> [JobRequirement] {
+        JobRequirement.support(for: assignment.profile, language: assignment.specification.language)
+    }
+
     private func canRun(_ assignment: Assignment) -> Bool {
         let abilities: NodeAbilities = abilities
         let language = JobRequirement.language(assignment.specification.language, assignment.profile.models)
-        return (JobRequirement.support(for: assignment.profile) + [language]).allSatisfy { need in
+        return (support(for: assignment) + [language]).allSatisfy { need in
             switch need {
             case .language(let name, let set): abilities.canRead(name, set)
             case .option(let pair): abilities.supports(pair)
@@ -196,8 +200,7 @@ package final class MachineFaults: Sendable {
     private func examine(_ assignment: Assignment, failedAt: ContinuousClock.Instant, isFullSize: Bool) {
         let (language, set) = (assignment.specification.language, assignment.profile.models)
         var needed = models(of: language, set)
-        for case .language(JobRequirement.orientationModel, let own) in JobRequirement.support(for: assignment.profile)
-        {
+        for case .language(JobRequirement.orientationModel, let own) in support(for: assignment) {
             needed.append(Model(name: JobRequirement.orientationModel, set: own))
         }
         guard let first = needed.first else { return }

@@ -105,9 +105,7 @@ extension AdminService {
         if try request.asked["quality"] == Profile.Quality.auto.rawValue {
             var profile = Profile(quality: .auto)
             profile.models = try request.asked["models"].flatMap(Profile.ModelSet.init) ?? .fast
-            profile.autoModels = admissions.autoModels(
-                for: profile, language: request.hasLanguage ? request.language : LanguageSpecification.automatic,
-                try await questions.survey())
+            profile.autoModels = admissions.autoModels(for: profile, try await questions.survey())
             request.options += .init([Profile.recordedModels.name: Profile.recordedModels.text(profile)])
         }
         let parameters = try RedoParameters(request)

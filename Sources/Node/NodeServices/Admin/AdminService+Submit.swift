@@ -210,7 +210,10 @@ extension AdminService {
         }
         let (language, models) = (languages[0], Set(languages.flatMap(AdaptedModel.all)).sorted())
         let name = naming.name
-        if let survey { profile.autoModels = admissions.autoModels(for: profile, language: language, survey) }
+        if let survey { profile.autoModels = admissions.autoModels(for: profile, survey) }
+        if languages.contains(LanguageSpecification.automatic) {
+            try await admissions.requireRecordedLanguages(of: profile)
+        }
         // Of a batch that is there its node may be away now.
         if let reader = profile.reader, existing?.profile.reader != reader {
             try await require(reader: reader, language: language)

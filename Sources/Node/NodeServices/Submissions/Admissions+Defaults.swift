@@ -33,24 +33,46 @@ extension ClusterSurvey {
 }
 
 extension Admissions {
-    /// The models that a new batch records: those that all nodes have, so that each can do its jobs.
-    func autoModels(for profile: Profile, language: String, _ survey: ClusterSurvey) -> [String] {
+    /// The models that a new batch records: those of this node that half of all nodes have. The others leave its jobs, so
+    /// that one machine with fewer models does not spoil the text.
+    func autoModels(for profile: Profile, _ survey: ClusterSurvey) -> [String] {
         guard profile.quality == .auto else { return [] }
         let nodes: [Ocr_V1_NodeStatus] = survey.nodes.values.map(\.node).filter { !$0.languages.isEmpty }
-        let hasLineModel: Bool = !nodes.isEmpty && nodes.allSatisfy { NodeStatus($0).hasLineModel }
-        let installed: [String] = language == LanguageSpecification.automatic ? own.languages.installed() : []
-        let languages: [String] = installed.filter { name in
-            AdaptedModel(name) == nil && nodes.allSatisfy { $0.languages.contains(name) }
-                && own.languages.complaint(about: name, models: profile.models) == nil
-        }
-        return languages + (hasLineModel ? [Profile.lineModel] : [])
+        func isCommon(_ has: (Ocr_V1_NodeStatus) -> Bool) -> Bool { 2 * nodes.count(where: has) >= nodes.count }
+        let hasLineModel: Bool =
+            survey.nodes[facts.id].map { NodeStatus($0.node).hasLineModel } == true
+            && isCommon { NodeStatus($0).hasLineModel }
+        return ownLanguages(for: profile).filter { name in isCommon { $0.languages.contains(name) } }
+            + (hasLineModel ? [Profile.lineModel] : [])
     }
 
-    /// The models that a new batch would record, and that one at quality auto lacks.
+    private func ownLanguages(for profile: Profile) -> [String] {
+        own.languages.installed().filter {
+            AdaptedModel($0) == nil && own.languages.complaint(about: $0, models: profile.models) == nil
+        }
+    }
+
+    /// Refuses to detect languages among recorded ones that no node has, as when a sink is resumed elsewhere.
+    func requireRecordedLanguages(of profile: Profile) async throws {
+        var missing: [String] = []
+        for name in profile.autoLanguages where try await complaint(about: name, models: profile.models) != nil {
+            missing.append(name)
+        }
+        guard !missing.isEmpty else { return }
+        throw OperationError.refused(
+            "language-not-installed", "the batch also detects \(missing.joined(separator: ", ")), which no node has",
+            hint:
+                "run `node models install \(profile.models.rawValue) \(missing.joined(separator: " "))`, or name a --language"
+        )
+    }
+
+    /// The models that a new batch would use, and that one at quality auto lacks.
     func newerModels(than batch: Batch) async throws -> [String] {
         guard batch.profile.quality == .auto else { return [] }
-        let models: [String] = autoModels(for: batch.profile, language: batch.language, try await questions.survey())
-        return models.filter { !batch.profile.autoModels.contains($0) }
+        return autoModels(for: batch.profile, try await questions.survey()).filter {
+            !batch.profile.autoModels.contains($0)
+                && ($0 == Profile.lineModel || batch.language == LanguageSpecification.automatic)
+        }
     }
 
     /// Tells a submission that its batch has less than the default would now give; empty otherwise.
@@ -59,7 +81,12 @@ extension Admissions {
         guard newer.isEmpty else {
             return "the batch keeps the models that it began with; to use \(newer.joined(separator: ", ")) too, "
                 + (header.exactOptions
-                    ? "add --quality auto, which reads all files again" : "use `node redo --quality auto`")
+                    ? "add --quality auto, which reads all files again"
+                    : "use `node redo --below-accuracy 100 --quality auto`")
+        }
+        if batch.profile.quality == .auto, batch.language == LanguageSpecification.automatic {
+            let rare: [String] = ownLanguages(for: batch.profile).filter { !batch.profile.autoModels.contains($0) }
+            return rare.isEmpty ? "" : "the batch does not use \(rare.joined(separator: ", ")), which most nodes lack"
         }
         guard !header.profile.namesQuality, facts.defaultProfile.quality == .auto, batch.profile.quality == .plain,
             let older = try await questions.survey().nodesWithoutAuto.first
