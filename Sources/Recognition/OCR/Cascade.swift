@@ -47,8 +47,9 @@ struct Cascade {
     }
 
     /// Whether a reading has left so many pale strokes that they may be text. Only reading tells that from show-through.
+    /// An uncertain page has had local thresholds already, and these would spend seconds on its noise.
     func seeksFadedText(in reading: PageReading) -> Bool {
-        profile.quality == .auto && reading.page.pale_share > Self.toleratedPaleShare
+        profile.quality == .auto && !reading.page.is_doubtful && reading.page.pale_share > Self.toleratedPaleShare
     }
 
     /// Whether the enhanced passes start from that reading. Flattening gains nothing for words that are certain and complete.
