@@ -184,9 +184,10 @@ package struct LayerMerge {
     ) -> [Choice] {
         let lines = layer.flatMap { line in line.words.map { _ in line } }
         // An engine that met the whole page from the side or upside down has made nonsense of what reads well now.
-        let isMisoriented =
-            layer.uprightTurns != 0
-            && pairs.read.count { $0.confidence >= Evidence.confident }.isMost(of: pairs.read.count)
+        // Digits prove nothing, because they read either way up.
+        let lettered = pairs.read.indices.filter { !pairs.claims[$0].isEmpty && !pairs.read[$0].text.isNumeral }
+        let confidentCount = lettered.count { pairs.read[$0].confidence >= Evidence.confident }
+        let isMisoriented = layer.uprightTurns != 0 && confidentCount.isMost(of: lettered.count)
         let single = pairs.layer.indices.map { index in
             // Recognition misreads a line that it meets from the side or upside down, and may be confident about it.
             let isUpright = lines[index].quarterTurns == 0 || isMisoriented
