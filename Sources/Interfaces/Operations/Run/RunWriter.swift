@@ -42,9 +42,11 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private var namedCount: Int = 0
     private let kinds: [TreeKind]
     private var quality: String?
-    /// Of the folder's list of pages to review, and its lines before this run.
+    /// Of the folder's list of pages to review.
     private let reviewPath: [UInt8]?
-    private let earlierReviews: [String]
+    private let hasEarlierReviews: Bool
+    /// What each pass begins with: the pages that earlier runs have listed.
+    private let initialSummary: RunSummary
     /// Nil without a folder.
     private var unfinished: UnfinishedRuns?
     private let inputs: [UnfinishedRuns.Input]
@@ -73,7 +75,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         kinds = request.kinds
         reviewPath = request.folder.map { $0 + "/pages-to-review.tsv".utf8 }
-        earlierReviews = try reviewPath.map(Self.reviews) ?? []
+        let earlierReviews: [String] = try reviewPath.map(Self.reviews) ?? []
+        (hasEarlierReviews, initialSummary) = (!earlierReviews.isEmpty, RunSummary(earlierList: earlierReviews))
         var style = DocumentStyle(
             isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
         style.base = base
@@ -88,7 +91,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             try unfinished?.begin(inputs)
             target = .folder(documents)
             files = try request.exports.map { try OutputFile(path: folder + "/".utf8 + ($0.name ?? [])) }
-            for file in files { file.owner = InventoryHash.of(inputs.flatMap { $0.source + [0] }) }
+            let owner: UInt64 = InventoryHash.of(inputs.flatMap { $0.source + [0] })
+            for file in files { file.owner = owner }
             exports = zip(request.exports, files).map { ($0, $1) }
         } else {
             let file: OutputFile? = try request.file.map { try OutputFile(path: $0) }
@@ -167,7 +171,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     ///   - isLast: whether every job must be there; before, what no node answers for comes with a later pass.
     ///   - lacksJobs: the batch is known to be incomplete, even if no job is pending.
     func pass(_ admin: AdminClient, batch: String, isLast: Bool, lacksJobs: Bool = false) async throws -> RunSummary {
-        summary = RunSummary(earlierList: earlierReviews)
+        summary = initialSummary
         (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
         exportRuns = isLast || report == nil ? [] : nil
@@ -194,7 +198,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// Writes the pages to review beside the documents, unless there are none and never were any.
     func writeReviewList(of summary: inout RunSummary, overwrites: Bool) throws {
         summary.quality = quality
-        guard let reviewPath, summary.lowConfidencePages > 0 || !earlierReviews.isEmpty else { return }
+        guard let reviewPath, summary.lowConfidencePages > 0 || hasEarlierReviews else { return }
         let file = try OutputFile(path: reviewPath)
         defer { file.abandon() }
         file.keepsEdits = !overwrites
