@@ -229,6 +229,7 @@ let package = Package(
         library("Sources/Recognition/PageModel", settings: hot + optimised),
         library("Sources/Recognition/PageFormats", uses: "ClusterModel PageModel", settings: hot + optimised),
         library("Sources/Recognition/PageLayout", uses: "PageModel", settings: hot + optimised),
+        library("Sources/Recognition/Handwriting", uses: "PageModel", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             cxxSettings: [
@@ -246,7 +247,7 @@ let package = Package(
             uses:
                 """
                 CArchive CCompression CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
-                Crypto NativeText PageFormats PageLayout PageModel SystemSupport
+                Crypto Handwriting NativeText PageFormats PageLayout PageModel SystemSupport
                 """, settings: hot),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),

@@ -13,6 +13,8 @@ package struct ErrorEstimate: Hashable, Sendable {
         case existingText = "existing-text"
         /// Nothing vouches for the text of a fallback engine.
         case unchecked = "unchecked-text"
+        /// Little could be read, as in handwriting, and the model for that has not been used.
+        case handwriting = "unread-handwriting"
         /// Part of the image is lost.
         case damage = "damaged-image"
     }

@@ -112,6 +112,8 @@ package struct Profile: Hashable, Sendable {
     package static let standard = Profile()
     /// The line model among `autoModels`.
     package static let lineModel: String = "lines"
+    /// The line model's detector and word lists among `autoModels`. It comes only together with `lineModel`.
+    package static let handwritingModel: String = "handwriting"
 
     /// Tesseract's page segmentation modes but 0 and 2, which do not recognise.
     package static let pageSegmentationModes = Set(1...13).subtracting([2])
@@ -144,7 +146,12 @@ package struct Profile: Hashable, Sendable {
     package var needsLineModel: Bool { quality == .best || quality == .auto && autoModels.contains(Self.lineModel) }
 
     /// The languages among `autoModels`.
-    package var autoLanguages: [String] { quality == .auto ? autoModels.filter { $0 != Self.lineModel } : [] }
+    package var autoLanguages: [String] {
+        quality == .auto ? autoModels.filter { $0 != Self.lineModel && $0 != Self.handwritingModel } : []
+    }
+
+    /// Whether the handwriting stage must be installed.
+    package var needsHandwriting: Bool { quality == .auto && autoModels.contains(Self.handwritingModel) }
 
     /// Whether user words or patterns are added to Tesseract's dictionary.
     package var hasWordLists: Bool { !(userWords.isEmpty && userPatterns.isEmpty) }

@@ -52,6 +52,7 @@ extension ReviewedPage {
         case .language: "probably another language"
         case .existingText: "unreliable text in the PDF"
         case .unchecked: "unchecked text of a fallback engine"
+        case .handwriting: "probably handwritten"
         case .damage: "part of the image is lost"
         }
     }
@@ -62,6 +63,7 @@ extension ReviewedPage {
         case .order where quality ?? "plain" != "plain": "--psm 6"
         case .words, .ink, .order:
             ["plain": "--quality auto", "better": "--quality best"][quality ?? "plain"] ?? "--reader NAME"
+        case .handwriting: "node models install handwriting"
         case .language: "--language NAME"
         case .existingText: "--existing-text ignore"
         case .unchecked, .damage: nil

@@ -25,7 +25,8 @@ extension StoredPage {
 }
 
 private struct PageCoder {
-    private static let version: UInt64 = 1
+    /// Version 1 lacks the alternatives of words, and the source `handwriting`.
+    private static let version: UInt64 = 2
     private static let nameByteLimit: Int = 1 << 10
     /// A longer word is spelt out.
     private static let wordByteLimit: Int = 128
@@ -36,6 +37,7 @@ private struct PageCoder {
         words: [], box: noBox, start: PagePoint(x: 0, y: 0), end: PagePoint(x: 0, y: 0), height: 0)
 
     private(set) var bits: BitCoder
+    private var version: UInt64 = Self.version
     /// What is left of the page's text.
     private var text: ArraySlice<UInt8>
     /// What was coded last, which predicts what comes next.
@@ -48,7 +50,8 @@ private struct PageCoder {
     init(_ bytes: [UInt8]?, text: String) { (bits, self.text) = (BitCoder(decoding: bytes), Array(text.utf8)[...]) }
 
     mutating func code(_ stored: inout StoredPage) throws(CodingFailure) {
-        guard try bits.bits(Self.version, count: 8) == Self.version,
+        version = try bits.bits(Self.version, count: 8)
+        guard (1...Self.version).contains(version),
             try bits.number(text.count, order: 10) == text.count
         else { throw CodingFailure() }
         try code(&stored.page)
@@ -193,7 +196,7 @@ private struct PageCoder {
             try codeAttributes(&own)
             word = own
         }
-        (own, word.details) = (word, [])
+        (own, word.details, word.alternatives) = (word, [], [])
         own.text = ownText
     }
 
@@ -223,10 +226,16 @@ private struct PageCoder {
             try bits.confidence(&own.details[index].confidence)
             try code(&own.details[index].box, expected: own.details[index].kind == .character ? own.box : Self.noBox)
         }
+        guard version > 1 else { return }
+        for index in try bits.indices(of: &own.alternatives, empty: Word.Alternative(text: "", confidence: 0)) {
+            try bits.text(&own.alternatives[index].text)
+            try bits.confidence(&own.alternatives[index].confidence)
+        }
     }
 
     private mutating func source(_ own: Word.Source) throws(CodingFailure) -> Word.Source {
-        let known: [Word.Source] = [.tesseract, .lineModel, .nativeText, .ocrLayer]
+        let known: [Word.Source] =
+            [.tesseract, .lineModel, .nativeText, .ocrLayer] + (version > 1 ? [.handwriting] : [])
         let index: Int = try bits.number(known.firstIndex(of: own) ?? known.count, limit: known.count)
         guard index == known.count else { return known[index] }
         guard case .fallback(let engine) = own else { return .fallback(try name(nil) ?? "") }

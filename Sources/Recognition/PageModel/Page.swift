@@ -152,6 +152,8 @@ package struct Word: Hashable, Sendable {
     package enum Source: Hashable, Sendable {
         case tesseract
         case lineModel
+        /// The detector and the recogniser of `node models install handwriting`.
+        case handwriting
         /// The visible text of a PDF.
         case nativeText
         /// An OCR layer that a PDF had already.
@@ -177,6 +179,18 @@ package struct Word: Hashable, Sendable {
         }
     }
 
+    /// Another likely reading of a whole word.
+    package struct Alternative: Hashable, Sendable {
+        /// The most that a word keeps.
+        package static let limit: Int = 8
+
+        package var text: String
+        /// The chance that it is the true word, 0...100.
+        package var confidence: Float
+
+        package init(text: String, confidence: Float) { (self.text, self.confidence) = (text, confidence) }
+    }
+
     /// In logical order.
     package var text: String
     package var box: PageBox
@@ -195,6 +209,8 @@ package struct Word: Hashable, Sendable {
     /// The size of its font, where `hocr_font_info` asks for it.
     package var pointSize: Int?
     package var details: [Detail] = []
+    /// The likeliest first. Only an uncertain word has any.
+    package var alternatives: [Alternative] = []
 
     package init(text: String, box: PageBox, confidence: Float = 100, source: Source) {
         (self.text, self.box, self.confidence, self.source) = (text, box, confidence, source)

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Crypto
+import SystemSupport
 
 #if canImport(Glibc)
     import Glibc
@@ -17,6 +18,11 @@ package struct LineModelFiles: Hashable, Sendable {
     package static let modelFile: String = "inference.onnx"
     /// One character per line. A model with `character` metadata needs none.
     package static let charactersFile: String = "characters.txt"
+    /// Finds the lines of a page. With it, the directory reads handwriting.
+    package static let detectorFile: String = "detector.onnx"
+    /// LANGUAGE and these name its words and its pairs of words, one entry per line, the most frequent first.
+    package static let wordsSuffix: String = ".wordlist"
+    package static let pairsSuffix: String = ".word.bigrams"
     /// The largest file that is read.
     package static let byteLimit: Int = 256 << 20
 
@@ -24,6 +30,12 @@ package struct LineModelFiles: Hashable, Sendable {
     package let path: String
     /// The same without symbolic links, so that a later installation does not change what it names.
     package let directory: String
+    /// Whether it has `detectorFile`.
+    package let readsHandwriting: Bool
+    /// Those that have a word list, sorted.
+    package let wordLanguages: [String]
+    /// Of the files besides the runtime, the model and its characters.
+    private let handwritingNames: [String]
     private let facts: [ModelFileInfo?]
 
     /// Nil unless the runtime and the model are there and readable.
@@ -34,20 +46,30 @@ package struct LineModelFiles: Hashable, Sendable {
         else { return nil }
         path = directory
         self.directory = resolved
-        facts = Self.paths(in: resolved).map(ModelDirectory.facts(ofPath:))
+        let names: [String] = ((try? Files.names(in: resolved)) ?? []).sorted()
+        readsHandwriting = names.contains(Self.detectorFile)
+        wordLanguages = names.filter { $0.hasSuffix(Self.wordsSuffix) }.map {
+            String($0.dropLast(Self.wordsSuffix.count))
+        }
+        handwritingNames = names.filter {
+            $0 == Self.detectorFile || $0.hasSuffix(Self.wordsSuffix) || $0.hasSuffix(Self.pairsSuffix)
+        }
+        facts = Self.paths(in: resolved, adding: handwritingNames).map(ModelDirectory.facts(ofPath:))
     }
 
-    private static func paths(in directory: String) -> [String] {
-        [runtimeFile, modelFile, charactersFile].map { "\(directory)/\($0)" }
+    private static func paths(in directory: String, adding names: [String]) -> [String] {
+        ([runtimeFile, modelFile, charactersFile] + names).map { "\(directory)/\($0)" }
     }
 
     package var runtimePath: String { "\(directory)/\(Self.runtimeFile)" }
     package var modelPath: String { "\(directory)/\(Self.modelFile)" }
 
     /// The files that a sandbox must allow.
-    package var readablePaths: [String] { Self.paths(in: directory).compactMap(ModelDirectory.resolved) }
+    package var readablePaths: [String] {
+        [directory] + Self.paths(in: directory, adding: handwritingNames).compactMap(ModelDirectory.resolved)
+    }
 
-    /// The model and its characters, with the first 16 hexadecimal digits of the SHA-256 of both.
+    /// The model and its characters, with the first 16 hexadecimal digits of the SHA-256 of all files but the runtime.
     ///
     /// - Throws: `languageUnavailable`.
     package func read() throws(Failure) -> (model: [UInt8], characters: [UInt8]?, digest: String) {
@@ -56,7 +78,15 @@ package struct LineModelFiles: Hashable, Sendable {
         let characters: [UInt8]? = access(list, F_OK) == 0 ? try Self.contents(of: list) : nil
         var hash = SHA256()
         for bytes in [model, characters ?? []] { bytes.withUnsafeBytes { hash.update(bufferPointer: $0) } }
+        for name in handwritingNames { try contents(named: name)?.withUnsafeBytes { hash.update(bufferPointer: $0) } }
         return (model, characters, HexText.text(hash.finalize().prefix(8)))
+    }
+
+    /// The detector or a word list; nil if the directory lacks it.
+    ///
+    /// - Throws: `languageUnavailable`.
+    package func contents(named name: String) throws(Failure) -> [UInt8]? {
+        handwritingNames.contains(name) ? try Self.contents(of: "\(directory)/\(name)") : nil
     }
 
     private static func contents(of path: String) throws(Failure) -> [UInt8] {
