@@ -4,6 +4,7 @@ recorded. Work that was begun under a default of plain continues as it was."""
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 import unittest
@@ -149,8 +150,13 @@ class RunTest(unittest.TestCase):
 
     def test_the_results_of_other_sources_are_kept(self) -> None:
         (self.folder / "2.gif").write_bytes(SCAN)
-        for source in "scans", "scans", "2.gif":
-            self.recognised("plain", source, "--format", "jsonl")
+        for source, mode in ("scans", "3"), ("scans", "6"), ("2.gif", "6"):
+            self.recognised("plain", source, "--format", "jsonl", "--psm", mode)
+            # As on a file system without extended attributes.
+            results = self.folder / "out/results.jsonl"
+            for name in os.listxattr(results):
+                if name.startswith("user."):
+                    os.removexattr(results, name)
         kept = {path.name: json.loads(path.read_text())["source"][-5:] for path in self.folder.glob("out/results*")}
         self.assertEqual(kept, {"results.jsonl": "2.gif", "results.jsonl~": ".webp"})
 

@@ -17,8 +17,9 @@ package final class OutputFile: ByteOutput {
     package private(set) var digest = StreamDigest()
     /// Whether an existing file that no `OutputFile` has left that way is kept as PATH~.
     package var keepsEdits: Bool = false
-    /// Stands for what the file is made from. With `keepsEdits`, a file of another owner is kept too.
-    package var owner: UInt64 = 0
+    /// A number for what the file is made from, and a file that records it with the digest, as extended attributes would on
+    /// only some file systems. With `keepsEdits`, a file of another owner is kept too.
+    package var owner: (id: UInt64, recordPath: [UInt8])?
     /// Where `finish` has put that file.
     package private(set) var editsPath: [UInt8]?
     private static let bufferByteCount = 256 << 10
@@ -105,6 +106,7 @@ package final class OutputFile: ByteOutput {
         try flush()
         guard let path else { return }
         if keepsEdits { try keepEdits(at: path) }
+        if let owner { try Self.replace(owner.recordPath, with: Self.record(of: digest, owner: owner.id)) }
         do throws(Errno) {
             try file?.commit()
         } catch {
@@ -114,19 +116,26 @@ package final class OutputFile: ByteOutput {
     }
 
     private func keepEdits(at path: [UInt8]) throws(ExportError) {
-        file_set_mark(descriptor, digest.prefix ^ owner)
-        // Without extended attributes, every earlier output would look like an edit.
-        guard file_mark(descriptor) == digest.prefix ^ owner, let earlier = try? FileDescriptor.open(bytes: path) else {
-            return
-        }
+        file_set_mark(descriptor, digest.prefix)
+        // Without a record or extended attributes, every earlier output would look like an edit.
+        guard owner != nil || file_mark(descriptor) == digest.prefix,
+            let earlier = try? FileDescriptor.open(bytes: path)
+        else { return }
         defer { earlier.release() }
         let found: StreamDigest = try FileDigest.of(earlier.rawValue)
-        guard found.byteCount > 0, ![digest.prefix, file_mark(earlier.rawValue) ^ owner].contains(found.prefix) else {
-            return
+        var isOwn: Bool = file_mark(earlier.rawValue) == found.prefix
+        if let owner {
+            let record: [UInt8] = Self.record(of: found, owner: owner.id)
+            isOwn = CPath.contents(of: owner.recordPath, limit: record.count) == record
         }
+        guard found.byteCount > 0, found.prefix != digest.prefix, !isOwn else { return }
         editsPath = Self.setAside(path, in: AT_FDCWD)
         guard editsPath == nil else { return }
         throw ExportError("\(SourceReference(bytes: path).text) is in the way", hint: "move it, or add --overwrite")
+    }
+
+    private static func record(of digest: StreamDigest, owner: UInt64) -> [UInt8] {
+        Array("\(String(owner, radix: 16)) \(String(digest.prefix, radix: 16))\n".utf8)
     }
 
     /// Renames a file to the first free name of NAME~, NAME~2, …, and returns that name; nil if it cannot.

@@ -92,7 +92,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
             target = .folder(documents)
             files = try request.exports.map { try OutputFile(path: folder + "/".utf8 + ($0.name ?? [])) }
             let owner: UInt64 = InventoryHash.of(inputs.flatMap { $0.source + [0] })
-            for file in files { file.owner = owner }
+            for (plan, file) in zip(request.exports, files) {
+                file.owner = (owner, folder + Array("/.ocr-".utf8) + (plan.name ?? []) + Array(".origin".utf8))
+            }
             exports = zip(request.exports, files).map { ($0, $1) }
         } else {
             let file: OutputFile? = try request.file.map { try OutputFile(path: $0) }
