@@ -37,6 +37,13 @@ package enum LowConfidencePages {
             + "installed or was not selected: use `node models install fast NAME`, then --quality auto with `run`, "
             + "or with `redo --below-accuracy 100`"
     }
+
+    /// Says how many pages seem to be handwritten, and were read without the model for that; nil for none.
+    static func note(handwritten count: UInt64) -> String? {
+        guard count > 0 else { return nil }
+        return "\(HumanText.count(count)) \(count == 1 ? "page looks" : "pages look") handwritten: "
+            + "use `node models install handwriting`, then run again with --quality auto"
+    }
 }
 
 extension ReviewedPage {

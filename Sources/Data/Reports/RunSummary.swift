@@ -37,6 +37,7 @@ package struct RunSummary: Sendable {
     /// Of the pages that have an estimate.
     private var accuracies: (count: Double, sum: Double) = (0, 0)
     private var otherLanguagePages: UInt64 = 0
+    private var handwrittenPages: UInt64 = 0
     private static let nodeLimit = 10_000
     private static let namedSourceCount = 3
     private static let namedPageCount = 10
@@ -93,6 +94,7 @@ package struct RunSummary: Sendable {
             guard let estimate = page.estimate else { continue }
             accuracies = (accuracies.count + 1, accuracies.sum + Double(1 - estimate.rate))
             if estimate.cause == .language { otherLanguagePages += 1 }
+            if estimate.cause == .handwriting { handwrittenPages += 1 }
             guard PageThreshold.review.selects(page) else { continue }
             let brief = ErrorEstimate(rate: estimate.rate, cause: estimate.cause)
             reviewed.append(
@@ -160,9 +162,11 @@ package struct RunSummary: Sendable {
 
     /// `problems`, then the worst pages to review.
     package var notes: [String] {
-        let lines: [String] =
-            problems
-            + [damage.existingTextNote, LowConfidencePages.note(otherLanguage: otherLanguagePages)].compactMap(\.self)
+        let advice: [String?] = [
+            damage.existingTextNote, LowConfidencePages.note(otherLanguage: otherLanguagePages),
+            LowConfidencePages.note(handwritten: handwrittenPages),
+        ]
+        let lines: [String] = problems + advice.compactMap(\.self)
         let count: Int = reviewed.count
         guard count > 0 else { return lines }
         let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page, _ in
@@ -189,6 +193,7 @@ package struct RunSummary: Sendable {
             ),
             ("poor_pages", JSONValue(lowConfidencePages)), ("accuracy", JSONValue(accuracy)),
             ("other_language_pages", .unsigned(otherLanguagePages)),
+            ("unread_handwriting_pages", .unsigned(handwrittenPages)),
         ] + damage.members
     }
 }
