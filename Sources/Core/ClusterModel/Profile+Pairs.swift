@@ -20,6 +20,11 @@ package struct OptionPair: Hashable, Sendable {
         self.value = value
     }
 
+    /// What a node without one of `Profile.lineModels` says that it lacks.
+    package static func requiring(lineModel name: String) -> OptionPair {
+        name == Profile.lineModel ? .bestQuality : OptionPair(Profile.recordedModels.name, name)
+    }
+
     /// Whether it can be stored, whatever it means.
     var isWellFormed: Bool {
         (1...Self.nameByteLimit).contains(name.utf8.count) && value.utf8.count <= Self.valueByteLimit

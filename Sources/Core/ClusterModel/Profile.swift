@@ -36,7 +36,7 @@ package struct Profile: Hashable, Sendable {
     /// Tesseract's engine mode. Only 1, LSTM, runs.
     package var engineMode: Int = 1
 
-    /// The models that `Quality.auto` may use, which a batch records so that all nodes read alike: `lineModel`, and the
+    /// The models that `Quality.auto` may use, which a batch records so that all nodes read alike: `lineModels`, and the
     /// languages among which it chooses. Without languages, it chooses among those of each node.
     package var autoModels: [String] = []
 
@@ -114,6 +114,8 @@ package struct Profile: Hashable, Sendable {
     package static let lineModel: String = "lines"
     /// The line model's detector and word lists among `autoModels`. It comes only together with `lineModel`.
     package static let handwritingModel: String = "handwriting"
+    /// The installations of the line model. Each includes those before it.
+    package static let lineModels: [String] = [lineModel, handwritingModel]
 
     /// Tesseract's page segmentation modes but 0 and 2, which do not recognise.
     package static let pageSegmentationModes = Set(1...13).subtracting([2])
@@ -146,12 +148,15 @@ package struct Profile: Hashable, Sendable {
     package var needsLineModel: Bool { quality == .best || quality == .auto && autoModels.contains(Self.lineModel) }
 
     /// The languages among `autoModels`.
-    package var autoLanguages: [String] {
-        quality == .auto ? autoModels.filter { $0 != Self.lineModel && $0 != Self.handwritingModel } : []
-    }
+    package var autoLanguages: [String] { quality == .auto ? autoModels.filter { !Self.lineModels.contains($0) } : [] }
 
     /// Whether the handwriting stage must be installed.
     package var needsHandwriting: Bool { quality == .auto && autoModels.contains(Self.handwritingModel) }
+
+    /// The smallest of `lineModels` that a node must have; nil if it needs none.
+    package var requiredLineModel: String? {
+        needsHandwriting ? Self.handwritingModel : needsLineModel ? Self.lineModel : nil
+    }
 
     /// Whether user words or patterns are added to Tesseract's dictionary.
     package var hasWordLists: Bool { !(userWords.isEmpty && userPatterns.isEmpty) }

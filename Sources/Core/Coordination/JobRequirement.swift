@@ -9,7 +9,7 @@ package enum JobRequirement: Hashable, Comparable, Sendable {
     case language(String, Profile.ModelSet)
     /// A fallback engine, by name.
     case reader(String)
-    /// A release that knows an option and its value; for `OptionPair.bestQuality` also the line model.
+    /// A release that knows an option and its value; for `OptionPair.requiring(lineModel:)` also that model.
     case option(OptionPair)
     /// A response from the origin of the job's file.
     case origin(SourceOrigin)
@@ -21,7 +21,9 @@ package enum JobRequirement: Hashable, Comparable, Sendable {
         var needs: [JobRequirement] = profile.laterPairs.filter { $0.name != Profile.recordedModels.name }.map {
             .option($0)
         }
-        if profile.quality == .auto, profile.needsLineModel { needs.append(.option(.bestQuality)) }
+        if profile.quality == .auto, let model = profile.requiredLineModel {
+            needs.append(.option(.requiring(lineModel: model)))
+        }
         if language == LanguageSpecification.automatic {
             needs += profile.autoLanguages.map { .language($0, profile.models) }
         }

@@ -9,8 +9,8 @@ package struct NodeAbilities: Hashable, Sendable {
     package var models: [Profile.ModelSet: Set<String>]?
     /// Specifications that cannot be run, whatever `models` has.
     package var lacked: [Profile.ModelSet: Set<String>] = [:]
-    /// Whether jobs of `Profile.Quality.best` can run.
-    package var hasLineModel: Bool = true
+    /// Those of `Profile.lineModels` that work.
+    package var lineModels: [String] = Profile.lineModels
     /// Whether the detector of orientation is installed and fails, as jobs of `Profile.Quality.auto` then would.
     package var hasBrokenDetector: Bool = false
     /// Slots whose workers cannot start: they get no jobs.
@@ -31,7 +31,8 @@ package struct NodeAbilities: Hashable, Sendable {
 
     /// Whether jobs with an option can run: this release knows it, and what it needs is installed.
     package func supports(_ pair: OptionPair) -> Bool {
-        Profile.option(pair.name)?.accepts(pair.value) == true && (hasLineModel || pair != .bestQuality)
+        Profile.option(pair.name)?.accepts(pair.value) == true
+            && Profile.lineModels.allSatisfy { lineModels.contains($0) || pair != .requiring(lineModel: $0) }
             && !(hasBrokenDetector && pair == .autoQuality)
     }
 

@@ -54,10 +54,11 @@ extension StatusReport {
     ///
     /// - Returns: `isFault` is true for a broken model or worker, and false for something that is not installed.
     package func obstacle(to language: String, _ profile: Profile) -> (problem: StatusProblem, isFault: Bool)? {
-        let pairs: [OptionPair] = profile.laterPairs + (profile.needsLineModel ? [.bestQuality] : [])
+        let pairs: [OptionPair] =
+            profile.laterPairs + (profile.requiredLineModel.map { [.requiring(lineModel: $0)] } ?? [])
         let options: [String] = pairs.map { "\($0.name)=\($0.value)" }.filter { option in
             // Until every node has said that it lacks an option, a busy one may have it.
-            option == WaitingStatus.bestQuality || work.running == 0
+            WaitingStatus.lineModel(for: option) != nil || work.running == 0
                 || present.allSatisfy { $0.waits.contains { $0.what == option } }
         }
         let detectsOrientation: Bool = profile.requiresDetector || [1, 12].contains(profile.pageSegmentationMode)
@@ -212,12 +213,13 @@ extension StatusReport {
     /// Options of a later release that nodes do not know, and the line model if no node has it.
     private var options: [StatusProblem] {
         waits(.option).compactMap { found in
-            if found.wait.what == WaitingStatus.bestQuality {
-                guard !present.contains(where: \.hasLineModel) else { return nil }
+            if let model = WaitingStatus.lineModel(for: found.wait.what) {
+                guard !present.contains(where: { $0.has(lineModel: model) }) else { return nil }
+                let purpose: String = model == Profile.lineModel ? "--quality best" : model
                 return StatusProblem(
                     text:
-                        "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for --quality best",
-                    fix: "run `node models install lines` on any node", outlook: Self.resuming)
+                        "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for \(purpose)",
+                    fix: "run `node models install \(model)` on any node", outlook: Self.resuming)
             }
             return StatusProblem(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "

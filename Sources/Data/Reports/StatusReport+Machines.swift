@@ -1,12 +1,18 @@
 // Models that a node cannot use, workers that cannot start and jobs that fail only there, as `status`, `wait` and `run` name them.
 
+import ClusterModel
 import Results
 
 extension WaitingStatus {
-    /// What jobs wait for on a node without the line model.
-    static let bestQuality: String = "quality=best"
+    /// The one of `Profile.lineModels` that jobs lack if they wait for an option; nil for any other option.
+    static func lineModel(for option: String) -> String? {
+        Profile.lineModels.first { name in
+            let pair: OptionPair = .requiring(lineModel: name)
+            return option == "\(pair.name)=\(pair.value)"
+        }
+    }
 
-    fileprivate var isForModel: Bool { kind == .language || kind == .option && what == Self.bestQuality }
+    fileprivate var isForModel: Bool { kind == .language || kind == .option && Self.lineModel(for: what) != nil }
 }
 
 extension StatusReport {
@@ -46,7 +52,8 @@ extension StatusReport {
     /// One problem for each name under which nodes have recognised pages with different model files. It names the nodes that
     /// differ from the most common file.
     package static func mixedModels(on nodes: [NodeStatus]) -> [StatusProblem] {
-        Set(nodes.flatMap(\.modelDigests.keys)).sorted().compactMap { model in
+        // The digest of the line model covers its files for handwriting.
+        Set(nodes.flatMap(\.modelDigests.keys)).subtracting([Profile.handwritingModel]).sorted().compactMap { model in
             let users = nodes.filter { $0.modelDigests[model] != nil }
             let byDigest = Dictionary(grouping: users) { $0.modelDigests[model] ?? "" }
             guard byDigest.count > 1,

@@ -25,6 +25,8 @@ package struct InstalledLanguages: LanguageCatalogue {
         ModelDirectory.installed(in: directory).union(store?.held.map(\.description) ?? []).sorted()
     }
 
+    package func lineModels() -> [String] { workers.lineModel()?.names ?? [] }
+
     package func complaint(
         about specification: String, models: Profile.ModelSet
     ) -> (message: String, hint: String)? {
@@ -80,10 +82,12 @@ package struct InstalledLanguages: LanguageCatalogue {
             return missingDetector(
                 profile.rotatesPages ? "--rotate-pages" : "--quality \(profile.quality.rawValue)", in: directory)
         }
-        if profile.needsLineModel, workers.lineModel() == nil {
+        if let model = profile.requiredLineModel, !lineModels().contains(model) {
+            let need: String =
+                profile.quality == .best ? "--quality best needs the line model" : "the batch uses the model '\(model)'"
             return (
-                "--quality best needs the line model, which is not installed",
-                "run `node models install lines` on each node; no restart is needed"
+                "\(need), which is not installed",
+                "run `node models install \(model)` on each node; no restart is needed"
             )
         }
         // Tesseract looks for it beside the models of the language.

@@ -81,7 +81,7 @@ package final class MachineFaults: Sendable {
             if models(of: automatic, model.set).contains(model) { abilities.lacked[model.set] = [automatic] }
         }
         abilities.models = usable
-        abilities.hasLineModel = installed.hasLineModel && !broken.contains(.lines)
+        abilities.lineModels = broken.contains(.lines) ? [] : installed.lineModels
         abilities.hasBrokenDetector = broken.contains(.detector)
         return abilities
     }
@@ -94,7 +94,7 @@ package final class MachineFaults: Sendable {
     package var modelDigests: [String: String] {
         var digests: [String: String] = usedModels.digests
         if state.withLock({ $0.broken[.lines] == nil }), let digest = usedModels.names.lineModelDigest {
-            digests[LineModelFiles.name] = digest
+            for name in workers.lineModel()?.names ?? [] { digests[name] = digest }
         }
         return digests
     }

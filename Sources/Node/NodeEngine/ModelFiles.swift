@@ -22,7 +22,7 @@ final class ModelFiles: Sendable {
 
     private struct State {
         var listings: [Profile.ModelSet: Listing] = [:]
-        var hasLineModel: Bool = false
+        var lineModels: [String] = []
         var checked: ContinuousClock.Instant?
         var listed: ContinuousClock.Instant?
     }
@@ -40,14 +40,14 @@ final class ModelFiles: Sendable {
     init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
 
     var listings: [Profile.ModelSet: Listing] { current.listings }
-    var hasLineModel: Bool { current.hasLineModel }
+    var lineModels: [String] { current.lineModels }
 
     private var current: State {
         state.withLock { state in
             let now = ContinuousClock.now
             if let checked = state.checked, now - checked < Self.checkInterval { return state }
             state.checked = now
-            state.hasLineModel = workers.lineModel() != nil
+            state.lineModels = workers.lineModel()?.names ?? []
             let isCurrent: Bool =
                 state.listed.map { now - $0 < Self.listInterval } == true
                 && (state.listings[.best] != nil || workers.bestTessdata() == nil)

@@ -86,6 +86,8 @@ package struct SlotReport: Sendable {
 package protocol LanguageCatalogue: Sendable {
     /// Names of installed models, sorted.
     func installed() -> [String]
+    /// Those of `Profile.lineModels` that are installed.
+    func lineModels() -> [String]
     /// Why a specification cannot be used with a set of models and what to do about it; nil when it can.
     func complaint(about specification: String, models: Profile.ModelSet) -> (message: String, hint: String)?
     /// The same of a profile, where it needs a model besides those of languages.

@@ -30,6 +30,10 @@ static struct archive *reader_of(book_format format) {
         archive_read_support_filter_gzip(archive);
         archive_read_support_format_raw(archive);
         break;
+    case BOOK_XZ:
+        archive_read_support_filter_xz(archive);
+        archive_read_support_format_raw(archive);
+        break;
     }
     // Archives that were joined with cat have members behind the first end mark.
     if (format == BOOK_TAR) archive_read_set_options(archive, "tar:read_concatenated_archives");

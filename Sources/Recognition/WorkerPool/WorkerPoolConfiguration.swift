@@ -8,8 +8,11 @@ package struct LineModelLocation: Hashable, Sendable {
     package let directory: String
     /// Changes when one of its files does. Only for comparisons within this process.
     package let revision: Int
+    /// Those of `Profile.lineModels` that it has.
+    package let names: [String]
 
-    package init(directory: String, revision: Int = 0) {
+    package init(directory: String, revision: Int = 0, names: [String] = [Profile.lineModel]) {
+        self.names = names
         self.directory = directory
         self.revision = revision
     }

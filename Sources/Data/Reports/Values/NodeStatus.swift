@@ -100,8 +100,8 @@ package struct NodeStatus: Sendable {
     package var isDegraded: Bool { isPassedOver || health?.symptom != nil }
     /// Why its ledger cannot be written.
     package var ledgerProblem: String? { ledger == "" ? nil : ledger }
-    /// Whether it can run jobs of `--quality best`.
-    package var hasLineModel: Bool { modelDigests["lines"] != nil }
+    /// Whether one of `Profile.lineModels` works there.
+    package func has(lineModel name: String) -> Bool { modelDigests[name] != nil }
 }
 
 /// What a node reports about its ability to serve.

@@ -27,8 +27,8 @@ extension PlanLevel {
         guard failures.count == measurements.count,
             let failure = failures.first(where: { $0.code == .languageUnavailable })
         else { return nil }
-        let lacksLineModel: Bool = profile.needsLineModel && profile.reader == nil
-        return lacksLineModel ? "the line model is not installed; run `node models install lines`" : failure.detail
+        guard let model = profile.requiredLineModel, profile.reader == nil else { return failure.detail }
+        return "the line model is not installed; run `node models install \(model)`"
     }
 }
 

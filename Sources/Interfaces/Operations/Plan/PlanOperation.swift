@@ -253,8 +253,8 @@ private struct PlanTrials {
         -> PlanLevel
     {
         var profile: Profile = profile
-        if profile.quality == .auto, NodeSettings.optionalModels(settings, tessdata: directory).lineModel != nil {
-            profile.autoModels = [Profile.lineModel]
+        if profile.quality == .auto {
+            profile.autoModels = NodeSettings.optionalModels(settings, tessdata: directory).lineModel?.modelNames ?? []
         }
         let images: [PlanImage] = labelledImages(profile)
         var level = PlanLevel(quality: profile.quality.rawValue, reader: reader?.name)

@@ -23,7 +23,9 @@ package enum NodeSettings {
         workers.latestTessdata = { try? Self.tessdata(configuration) }
         workers.bestTessdata = { models.bestTessdata }
         workers.lineModel = {
-            models.lineModel.map { LineModelLocation(directory: $0.directory, revision: $0.hashValue) }
+            models.lineModel.map {
+                LineModelLocation(directory: $0.directory, revision: $0.hashValue, names: $0.modelNames)
+            }
         }
         workers.sandbox = configuration.worker.sandbox == .on ? .enforced : .off
         if configuration.ocr.engine == .library { workers.fastEngineOff = "the configuration says so" }

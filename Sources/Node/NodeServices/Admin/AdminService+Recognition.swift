@@ -23,9 +23,7 @@ extension AdminService {
         if let complaint = own.languages.complaint(about: profile) {
             throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }
-        if profile.quality == .auto, own.languages.complaint(about: Profile(quality: .best)) == nil {
-            profile.autoModels = [Profile.lineModel]
-        }
+        if profile.quality == .auto { profile.autoModels = own.languages.lineModels() }
         let reading = try await admissions.read(
             language: language ?? facts.defaultLanguage(for: profile), models: profile.models)
         if let complaint = reading.complaint {

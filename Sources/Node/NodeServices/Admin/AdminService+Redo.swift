@@ -51,7 +51,7 @@ package struct RedoParameters: Hashable, Sendable {
         var profile = first.profile
         profile.reader = nil
         // The recorded languages are those of the first pass's set of models.
-        if options["models"] != nil { profile.autoModels.removeAll { $0 != Profile.lineModel } }
+        if options["models"] != nil { profile.autoModels.removeAll { !Profile.lineModels.contains($0) } }
         if let autoModels { _ = Profile.recordedModels.set(&profile, autoModels) }
         return (try? profile.applying(options)) ?? profile
     }

@@ -39,11 +39,11 @@ extension Admissions {
         guard profile.quality == .auto else { return [] }
         let nodes: [Ocr_V1_NodeStatus] = survey.nodes.values.map(\.node).filter { !$0.languages.isEmpty }
         func isCommon(_ has: (Ocr_V1_NodeStatus) -> Bool) -> Bool { 2 * nodes.count(where: has) >= nodes.count }
-        let hasLineModel: Bool =
-            survey.nodes[facts.id].map { NodeStatus($0.node).hasLineModel } == true
-            && isCommon { NodeStatus($0).hasLineModel }
-        return ownLanguages(for: profile).filter { name in isCommon { $0.languages.contains(name) } }
-            + (hasLineModel ? [Profile.lineModel] : [])
+        let lineModels: [String] = Profile.lineModels.filter { name in
+            survey.nodes[facts.id].map { NodeStatus($0.node).has(lineModel: name) } == true
+                && isCommon { NodeStatus($0).has(lineModel: name) }
+        }
+        return ownLanguages(for: profile).filter { name in isCommon { $0.languages.contains(name) } } + lineModels
     }
 
     private func ownLanguages(for profile: Profile) -> [String] {
@@ -69,10 +69,12 @@ extension Admissions {
     /// The models that a new batch would use, and that one at quality auto lacks.
     func newerModels(than batch: Batch) async throws -> [String] {
         guard batch.profile.quality == .auto else { return [] }
-        return autoModels(for: batch.profile, try await questions.survey()).filter {
-            !batch.profile.autoModels.contains($0)
-                && ($0 == Profile.lineModel || batch.language == LanguageSpecification.automatic)
-        }
+        let languages: [String] =
+            batch.language == LanguageSpecification.automatic ? ownLanguages(for: batch.profile) : []
+        let unused: Set<String> = Set(languages + own.languages.lineModels()).subtracting(batch.profile.autoModels)
+        // A new batch records only models of this node, so the others need not be asked.
+        guard !unused.isEmpty else { return [] }
+        return autoModels(for: batch.profile, try await questions.survey()).filter(unused.contains)
     }
 
     /// Tells a submission that its batch has less than the default would now give; empty otherwise.

@@ -47,10 +47,10 @@ extension Admissions {
     /// Refuses a profile that needs a model which this node lacks. For the line model, another node will do.
     func requireModels(for profile: Profile) async throws {
         var wanted: Profile = profile
-        if profile.needsLineModel, own.languages.complaint(about: profile) != nil,
-            try await questions.survey().nodes.values.contains(where: { NodeStatus($0.node).hasLineModel })
+        if let model = profile.requiredLineModel, !own.languages.lineModels().contains(model),
+            try await questions.survey().nodes.values.contains(where: { NodeStatus($0.node).has(lineModel: model) })
         {
-            wanted.quality = .better
+            (wanted.quality, wanted.autoModels) = (profile.quality == .best ? .better : profile.quality, [])
         }
         guard let complaint = own.languages.complaint(about: wanted) else { return }
         throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)

@@ -147,10 +147,10 @@ struct VerifyRun: Sendable {
         }
         let question = RecogniseQuestion(
             key: job.key, specification: job.specification, batch: batch, knownDigest: job.resultDigest)
-        let needsLineModel: Bool = batch.jobProfile.needsLineModel
-        let able: [Verifier] = verifiers.filter { !needsLineModel || NodeStatus($0.report).hasLineModel }
+        let model: String? = batch.jobProfile.requiredLineModel
+        let able: [Verifier] = verifiers.filter { model.map(NodeStatus($0.report).has(lineModel:)) ?? true }
         var candidates = Verifier.candidates(able, for: job.specification.language, recognisedBy: job.node)
-        answer.end(.failed, "no node\(needsLineModel ? " with the line model" : "") is accepting work")
+        answer.end(.failed, "no node\(model.map { " with the model '\($0)'" } ?? "") is accepting work")
         while !candidates.isEmpty {
             let (verifier, reply) = try await permits.withOne(of: candidates) { ($0, try await ask($0, question)) }
             answer.secondNode = verifier.name

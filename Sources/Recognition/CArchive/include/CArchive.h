@@ -10,7 +10,7 @@
 typedef struct book_archive book_archive;
 
 /// BOOK_ZIP_MEMBER begins at the header of one member, and needs no directory.
-typedef enum book_format { BOOK_ZIP, BOOK_ZIP_MEMBER, BOOK_TAR, BOOK_GZIP } book_format;
+typedef enum book_format { BOOK_ZIP, BOOK_ZIP_MEMBER, BOOK_TAR, BOOK_GZIP, BOOK_XZ } book_format;
 
 typedef struct book_member {
     /// Valid until the next member; empty where the archive has none.

@@ -11,7 +11,7 @@ import ClusterModel
 
 /// Reads an archive over bytes that must outlive it.
 final class ArchiveReader {
-    enum Kind { case zip, tar, compressedTar, gzip }
+    enum Kind { case zip, tar, compressedTar, gzip, xz }
 
     struct Member {
         /// Counted from 0, in the order of the archive.
@@ -66,7 +66,12 @@ final class ArchiveReader {
         } else {
             let rest = UnsafeRawBufferPointer(rebasing: bytes.dropFirst(offset ?? 0))
             let format: book_format =
-                kind == .tar ? BOOK_TAR : kind == .gzip ? BOOK_GZIP : offset == nil ? BOOK_ZIP : BOOK_ZIP_MEMBER
+                switch kind {
+                case .tar, .compressedTar: BOOK_TAR
+                case .gzip: BOOK_GZIP
+                case .xz: BOOK_XZ
+                case .zip: offset == nil ? BOOK_ZIP : BOOK_ZIP_MEMBER
+                }
             handle = book_archive_open(format, rest.baseAddress, rest.count)
         }
         guard let handle else { throw Failure(.outOfMemory, "no memory to open the archive") }
@@ -85,9 +90,10 @@ final class ArchiveReader {
 
     private var damage: Failure {
         let format: ImageFormat = kind == .zip ? .zip : kind == .tar ? .tar : .gzip
+        let name: String = kind == .xz ? "xz" : format.rawValue
         return Failure(
             .undecodable,
-            "the \(format.rawValue) archive is damaged or cut off (\(String(cString: book_archive_error(handle))))")
+            "the \(name) archive is damaged or cut off (\(String(cString: book_archive_error(handle))))")
     }
 
     /// Nil at the end.

@@ -61,6 +61,8 @@ package struct LineModelFiles: Hashable, Sendable {
         ([runtimeFile, modelFile, charactersFile] + names).map { "\(directory)/\($0)" }
     }
 
+    /// Those of `Profile.lineModels` that it is.
+    package var modelNames: [String] { readsHandwriting ? Profile.lineModels : [Profile.lineModel] }
     package var runtimePath: String { "\(directory)/\(Self.runtimeFile)" }
     package var modelPath: String { "\(directory)/\(Self.modelFile)" }
 
@@ -117,5 +119,15 @@ package struct LineModelFiles: Hashable, Sendable {
             return withExtendedLifetime(library) { Array(library.bytes) }
         }
         throw Failure(.undecodable, "it has no \(runtimeFile) of at most \(byteLimit >> 20) MiB")
+    }
+
+    /// The content of an xz file.
+    ///
+    /// - Throws: `undecodable`, `outOfMemory`.
+    package static func unpacked(xz file: UnsafeRawBufferPointer) throws(Failure) -> [UInt8] {
+        let (archive, content) = (try ArchiveReader(file, as: .xz), MemberBytes())
+        if try archive.next() != nil { try archive.read(into: content, limit: byteLimit + 1) }
+        guard content.count <= byteLimit else { throw Failure(.undecodable, "it has over \(byteLimit >> 20) MiB") }
+        return withExtendedLifetime(content) { Array(content.bytes) }
     }
 }
