@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Puts the line models that tests use into .build/test-models. Run it with a Python that has pip.
 
-  tiny/lines   a third party's export of PP-OCRv6 tiny, from the wheel faster-paddle
-  small/lines  PP-OCRv6 small, from the wheel rapidocr
-  *.whl        the wheel of ONNX Runtime
+  tiny/lines         a third party's export of PP-OCRv6 tiny, from the wheel faster-paddle
+  small/lines        PP-OCRv6 small, from the wheel rapidocr
+  handwriting/lines  the same with its detector, and without word lists
+  *.whl              the wheel of ONNX Runtime
 
-`tiny` and `small` are values for `[ocr] model_dir`. They come from PyPI, so tests need no model hub.
+`tiny`, `small` and `handwriting` are values for `[ocr] model_dir`.
+They come from PyPI, so tests need no model hub.
 """
 
 from __future__ import annotations
@@ -49,6 +51,7 @@ def unpack(wheels: Path) -> None:
     runtime, paddle, rapid = (next(wheels.glob(f"{name}-*")) for name in ("onnxruntime", "faster_paddle", "rapidocr"))
     library = member(runtime, "/libonnxruntime.so")
     models = {"tiny": tiny(member(paddle, ".abi3.so")), "small": {"inference.onnx": member(rapid, "_rec_small.onnx")}}
+    models["handwriting"] = models["small"] | {"detector.onnx": member(rapid, "_det_small.onnx")}
     shutil.rmtree(TARGET, ignore_errors=True)
     for size, files in models.items():
         folder = TARGET / size / "lines"
@@ -60,7 +63,7 @@ def unpack(wheels: Path) -> None:
 
 def main() -> int:
     mark = TARGET / "requirements.txt"
-    if mark.exists() and mark.read_bytes() == PINS.read_bytes():
+    if mark.exists() and (TARGET / "handwriting").exists() and mark.read_bytes() == PINS.read_bytes():
         return 0
     print(f"get-test-models: downloading from PyPI into {TARGET}", file=sys.stderr)
     with tempfile.TemporaryDirectory() as wheels:

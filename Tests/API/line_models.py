@@ -7,11 +7,12 @@ from pathlib import Path
 from api_nodes import ROOT
 
 MODELS = ROOT / ".build/test-models"
-if not (MODELS / "requirements.txt").exists():
+if not all((MODELS / name).exists() for name in ("requirements.txt", "handwriting")):
     raise AssertionError("the line models are missing: run scripts/install-packages.sh test-system")
 
 TINY = MODELS / "tiny/lines"
 SMALL = MODELS / "small/lines"
+HANDWRITING = MODELS / "handwriting/lines"
 WHEEL = next(MODELS.glob("onnxruntime-*.whl"))
 
 

@@ -62,6 +62,7 @@ class ModelTest(unittest.TestCase):
         """A directory for --from."""
         folder = scratch(self.addCleanup)
         for name, content in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
             if isinstance(content, Path):
                 (folder / name).symlink_to(content)
             else:

@@ -272,7 +272,9 @@ struct Doctor {
         findings.append(orientation(configuration, languages))
         let (language, isBest) = (configuration.ocr.language, configuration.profile.needsLineModel)
         findings += await BlockingQueue("doctor").run {
-            ModelChecks.findings(workers, language: language) + [ModelChecks.lineModel(workers, isRequired: isBest)]
+            ModelChecks.findings(workers, language: language) + [
+                ModelChecks.lineModel(workers, isRequired: isBest), ModelChecks.handwriting(workers),
+            ]
         }
         findings += await worker(configuration, tessdata)
         return findings

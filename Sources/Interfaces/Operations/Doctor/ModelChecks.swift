@@ -41,7 +41,7 @@ enum ModelChecks {
     ///
     /// - Parameter isRequired: the configuration makes it the default.
     static func lineModel(_ workers: WorkerPoolConfiguration, isRequired: Bool) -> DoctorFinding {
-        let fix: String = "run `node models install lines`"
+        let fix: String = "run `node models install \(workers.lineModel()?.names.last ?? Profile.lineModel)`"
         guard let location = workers.lineModel() else {
             return isRequired
                 ? DoctorFinding("line model", .fail, "not installed, but [ocr] quality is best", fix: fix)
@@ -52,6 +52,28 @@ enum ModelChecks {
         } catch {
             return DoctorFinding("line model", .fail, "\(location.directory): \(error.detail)", fix: fix)
         }
+    }
+
+    /// Whether handwriting is installed, and has the published word lists of the installed languages. `lineModel` tests it.
+    /// Blocks.
+    static func handwriting(_ workers: WorkerPoolConfiguration) -> DoctorFinding {
+        let fix: String = "run `node models install handwriting`"
+        guard let files = workers.lineModel().flatMap({ LineModelFiles(directory: $0.directory) }),
+            files.readsHandwriting
+        else { return DoctorFinding("handwriting", .ok, "not installed; to search handwritten pages, \(fix)") }
+        let missing: [String] = Langdata.languages(in: workers.tessdata).filter {
+            !files.wordLanguages.contains($0) && !Langdata.downloads(of: $0).isEmpty
+        }
+        let text: String = "installed \(wordLists(of: files))"
+        guard !files.wordLanguages.isEmpty else { return DoctorFinding("handwriting", .warn, text, fix: fix) }
+        return DoctorFinding(
+            "handwriting", .ok, missing.isEmpty ? text : "\(text); for \(missing.joined(separator: " ")), \(fix)")
+    }
+
+    /// "with word lists for deu eng".
+    static func wordLists(of files: LineModelFiles) -> String {
+        files.wordLanguages.isEmpty
+            ? "without word lists" : "with word lists for \(files.wordLanguages.joined(separator: " "))"
     }
 
     /// Has a new worker load the line model, which reads a test line. Blocks.

@@ -5,13 +5,34 @@ import ObjectStorage
 import OCR
 import Results
 
+/// One of PaddlePaddle's PP-OCRv6 models on Hugging Face.
+struct PublishedModel: Sendable {
+    let name: String
+    let commit: String
+    let sha256: String
+    /// Of a recogniser's inference.yml.
+    var descriptionSHA256: String?
+
+    static let tiny: PublishedModel = PublishedModel(
+        name: "tiny_rec", commit: "2612ab37152ae0a677521bae4e1e3d4fb4cf7c30",
+        sha256: "9ef676d6ed3c88256a2d92c640c44f25b0c40947e111b14b8be8f594091563e6",
+        descriptionSHA256: "66170210bad538e83fff3c4a3867e547d6bf20b50d64b20347c4b913f3034ea1")
+    static let small: PublishedModel = PublishedModel(
+        name: "small_rec", commit: "b8f84f0b80c529de40b4fbb3544b84fa7233a513",
+        sha256: "5435fd747c9e0efe15a96d0b378d5bd157e9492ed8fd80edf08f30d02fa24634",
+        descriptionSHA256: "ab078671bb49f06228eadccd34f1bb501e157f7a047095ffb943ba81512c77d1")
+    static let detector: PublishedModel = PublishedModel(
+        name: "small_det", commit: "28fe5895c24fd108c19eb3e8479f4ab385fbfc62",
+        sha256: "d73e0058b7a8086bbd57f3d10b8bcd4ff95363f67e06e2762b5e814fe9c9410e")
+}
+
 /// A published file.
 struct ModelDownload: Sendable {
     let url: String
-    /// Nil where only the commit in the URL is pinned.
+    /// Its SHA-256, or the start of that. Nil where only the commit in the URL is pinned.
     let sha256: String?
 
-    private static let github: String = "https://raw.githubusercontent.com/"
+    static let github: String = "https://raw.githubusercontent.com/"
 
     var name: String { String(url.split(separator: "/").last ?? "") }
 
@@ -30,23 +51,22 @@ struct ModelDownload: Sendable {
             sha256: "5a34fc4dfeb5a7b4a74c95dcba1e773d722abda720b474edf1b0c419dc6d163d")
     #endif
 
-    /// PaddlePaddle's PP-OCRv6 tiny, and the description that has its characters.
-    ///
+    /// The ONNX file of a model.
+    static func network(of model: PublishedModel, _ environment: [String: String]) -> ModelDownload {
+        ModelDownload(url: folder(of: model, environment) + "/inference.onnx", sha256: model.sha256)
+    }
+
+    /// The description of a recogniser, which has its characters.
+    static func description(of model: PublishedModel, _ environment: [String: String]) -> ModelDownload {
+        ModelDownload(url: folder(of: model, environment) + "/inference.yml", sha256: model.descriptionSHA256)
+    }
+
     /// - Parameter environment: `HF_ENDPOINT` names a mirror of Hugging Face.
-    static func lineModel(_ environment: [String: String]) -> (model: ModelDownload, description: ModelDownload) {
+    private static func folder(of model: PublishedModel, _ environment: [String: String]) -> String {
         let mirror: String = environment["HF_ENDPOINT"] ?? ""
         let hub: String =
             mirror.isEmpty ? "https://huggingface.co" : mirror.hasSuffix("/") ? String(mirror.dropLast()) : mirror
-        let folder: String =
-            hub + "/PaddlePaddle/PP-OCRv6_tiny_rec_onnx/resolve/2612ab37152ae0a677521bae4e1e3d4fb4cf7c30"
-        return (
-            ModelDownload(
-                url: folder + "/inference.onnx",
-                sha256: "9ef676d6ed3c88256a2d92c640c44f25b0c40947e111b14b8be8f594091563e6"),
-            ModelDownload(
-                url: folder + "/inference.yml",
-                sha256: "66170210bad538e83fff3c4a3867e547d6bf20b50d64b20347c4b913f3034ea1")
-        )
+        return "\(hub)/PaddlePaddle/PP-OCRv6_\(model.name)_onnx/resolve/\(model.commit)"
     }
 
     /// A model of tessdata_fast or tessdata_best 4.1.0. Debian and Ubuntu package the same version of tessdata_fast.
@@ -101,7 +121,7 @@ struct ModelDownload: Sendable {
 
     /// Throws `OperationError` unless the bytes are the pinned ones.
     func verify(_ bytes: [UInt8]) throws {
-        guard let sha256, case let found = Self.sha256(of: bytes), found != sha256 else { return }
+        guard let sha256, case let found = Self.sha256(of: bytes), !found.hasPrefix(sha256) else { return }
         throw OperationError(
             "\(name) has the SHA-256 \(found) instead of \(sha256)",
             hint: "it is damaged or was replaced; download it again")

@@ -10,7 +10,8 @@ import Results
 
 package struct ModelsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "models", abstract: "Manage languages, and the models for --quality best and --model best.",
+        commandName: "models",
+        abstract: "Manage languages, and the models for handwriting, --quality best and --model best.",
         discussion: "Example: node models install fast deu",
         subcommands: [ModelsListCommand.self, ModelsInstallCommand.self], defaultSubcommand: ModelsListCommand.self)
 
@@ -51,7 +52,7 @@ struct ModelsListCommand: AsyncParsableCommand {
                 return 0
             }
             for set in sets {
-                let state: String? = set.directory.map { "\(set.models.joined(separator: " ")) in \($0)" }
+                let state: String? = set.directory.map { (set.models + ["in", $0]).joined(separator: " ") }
                 Output.resultLine(HumanText.printable("\(set.name): \(state ?? "not installed")"))
                 if state == nil { Output.message("install it: node models install \(set.name)") }
             }
@@ -66,23 +67,28 @@ struct ModelsInstallCommand: AsyncParsableCommand {
         abstract: "Download, test and install models. Running nodes use them without a restart.",
         discussion: """
             fast: Tesseract's standard models, for --language. best: its tessdata_best models, for --model best. \
-            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality auto and best, about 32 MB. As root it installs \
-            for all users and the service. See docs/guides/models.md.
+            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality auto and best, about 32 MB. \
+            handwriting: the same with a larger model, a line detector and word lists, about 60 MB, and up to 20 MB per language. \
+            As root it installs for all users and the service. See docs/guides/models.md.
 
             Example: node models install fast deu fra
             """)
 
-    @Argument(help: "fast (tessdata_fast), best (tessdata_best), or lines.") var name: String
-    @Argument(help: "For fast and best: the languages (default: all in --from, or else the configured language).")
+    @Argument(help: "fast (tessdata_fast), best (tessdata_best), lines, or handwriting.") var name: String
+    @Argument(
+        help: """
+            The languages (default for fast and best: all in --from, or else the configured language; for handwriting: \
+            the installed ones in Latin script).
+            """)
     var languages: [String] = []
     @Option(help: ArgumentHelp("Take the files from this directory instead of downloading them.", valueName: "dir"))
     var from: String?
     @OptionGroup var options: ModelOptions
 
     func validate() throws {
-        guard ["lines", "fast", "tessdata_fast", "best", "tessdata_best"].contains(name) else {
+        guard (Profile.lineModels + ["fast", "tessdata_fast", "best", "tessdata_best"]).contains(name) else {
             throw ValidationError(
-                "'\(name)' cannot be installed; expected lines, or fast or best followed by languages.")
+                "'\(name)' cannot be installed; expected lines, or fast, best or handwriting followed by languages.")
         }
         guard name != "lines" || languages.isEmpty else { throw ValidationError("lines takes no languages.") }
     }
@@ -91,8 +97,8 @@ struct ModelsInstallCommand: AsyncParsableCommand {
         try await runCommand {
             FileMask.makePublic()
             let installed: String =
-                try await name == "lines"
-                ? options.context.installLineModel(from: from)
+                try await Profile.lineModels.contains(name)
+                ? options.context.installLineModel(name, languages: languages, from: from)
                 : options.context.installModels(languages, of: name.hasSuffix("best") ? .best : .fast, from: from)
             Output.resultLine(HumanText.printable("installed \(installed)"))
             return 0
