@@ -50,6 +50,10 @@ class SetupTests(unittest.TestCase):
             (0, ["ocr-node models install lines", "ocr-node models install best deu eng osd",
                  "ocr-node readers install paddle", "systemctl restart ocr-node"]))
 
+    def test_handwriting_is_installed_instead_of_the_line_model_that_it_includes(self) -> None:
+        self.assertEqual(
+            self.set_up(HANDWRITING="yes", QUALITY_BEST="yes"), (0, ["ocr-node models install handwriting"]))
+
     def test_paddle_gets_a_suitable_python_on_each_distribution(self) -> None:
         for name in DISTRIBUTIONS:
             with self.subTest(name):

@@ -546,6 +546,12 @@ class StackTests(unittest.TestCase):
                 # After a reboot, everything is there.
                 self.assertEqual(instance.calls({"OPTIONS": options})[0], "ocr-node status")
 
+    def test_handwriting_is_installed_before_the_batch_records_its_models(self) -> None:
+        self.aws.deploy(**PARAMETERS, Handwriting="true", SubmitOptions="--quality best")
+        calls = Instance(self.aws, "i-0", self.cleanup).calls()
+        installed = [call for call in calls[:calls.index("ocr-node status")] if "models install" in call]
+        self.assertEqual(installed, ["ocr-node models install handwriting"])
+
     def test_paddle_gets_a_suitable_python_on_each_distribution(self) -> None:
         self.aws.deploy(**PARAMETERS, SubmitOptions="--reader paddle")
         for name, distribution in DISTRIBUTIONS.items():

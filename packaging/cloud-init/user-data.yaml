@@ -44,8 +44,9 @@ write_files:
       PACKAGE=s3://CHANGE-ME/ocr-cluster/ocr-cluster.deb
       # Models of other languages: tesseract-ocr-deu … With the archive, they are downloaded from GitHub, and "deu" works too.
       LANGUAGES="tesseract-ocr-eng"
-      # The models that your batches' options need: "yes" for --quality best and --reader paddle, and the languages for
-      # --model best, such as "deu eng". They are downloaded from PyPI, Hugging Face and GitHub.
+      # The models that your batches' options need: "yes" for handwriting, --quality best and --reader paddle, and the
+      # languages for --model best, such as "deu eng". They are downloaded from PyPI, Hugging Face and GitHub.
+      HANDWRITING=no
       QUALITY_BEST=no
       READER_PADDLE=no
       MODEL_BEST=""
@@ -108,7 +109,11 @@ write_files:
       esac
       # The service's user must be able to read the models.
       umask 022
-      if [ "$QUALITY_BEST" = yes ]; then again "the line model cannot be installed" ocr-node models install lines; fi
+      if [ "$HANDWRITING" = yes ]; then
+          again "the handwriting model cannot be installed" ocr-node models install handwriting
+      elif [ "$QUALITY_BEST" = yes ]; then
+          again "the line model cannot be installed" ocr-node models install lines
+      fi
       # shellcheck disable=SC2086 # One word per language.
       if [ -n "$MODEL_BEST" ]; then again "tessdata_best cannot be installed" ocr-node models install best $MODEL_BEST osd; fi
       if [ "$READER_PADDLE" = yes ]; then

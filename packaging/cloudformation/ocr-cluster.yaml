@@ -32,6 +32,13 @@ Parameters:
       ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor|frak2021|[A-Za-z0-9_][A-Za-z0-9_.-]*@[0-9a-f]{16}\
       )([+](?!$)|$))*$"
     ConstraintDescription: must be Tesseract codes joined by +, such as deu+fra; `apt-cache search tesseract-ocr-` lists them
+  Handwriting:
+    Type: String
+    Description: >-
+      Whether instances download the handwriting model and the word lists of their languages. It makes handwritten pages
+      searchable, but does not transcribe them.
+    Default: "false"
+    AllowedValues: ["true", "false"]
   Size:
     Type: Number
     Description: >-
@@ -415,7 +422,8 @@ Resources:
                   }
                   install_models() {
                       if requested | grep -qx frak2021; then ocr-node models install fast frak2021 || return; fi
-                      if asks_for --quality best; then ocr-node models install lines || return; fi
+                      if ${Handwriting}; then ocr-node models install handwriting || return
+                      elif asks_for --quality best; then ocr-node models install lines || return; fi
                       if asks_for --model best; then
                           # `auto` alone has only English to pick. It detects the script with the osd model of the same set.
                           # shellcheck disable=SC2046 # One word per language.
