@@ -75,9 +75,11 @@ package struct PageLines: Sendable {
                 let own: Range<Int> = word.columns.clamped(to: line.columns)
                 let (left, right) = (own.lowerBound - columns.lowerBound, own.upperBound - columns.lowerBound)
                 // The rules of labelling are in whole percent.
-                return Word(
+                var cut = Word(
                     text: word.text, confidence: word.confidence.rounded(.down),
                     columns: left / reduction..<right / reduction)
+                cut.source = word.source
+                return cut
             }
             let isCut: Bool = !line.rows.isEmpty && !line.columns.isEmpty && pixelCount <= Self.pixelLimit
             let image: GreyImage? = isCut ? page.cropped(columns: columns, rows: rows, reduction: reduction) : nil

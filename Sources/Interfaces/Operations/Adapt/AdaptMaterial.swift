@@ -22,7 +22,7 @@ struct AdaptMaterial: Sendable {
     }
 
     /// Characters to train on.
-    private static let leastCharacterCount: Int = 400
+    static let leastCharacterCount: Int = 400
     /// A page of whose text less is confident, or in its reference, would teach mostly errors.
     private static let leastMatchedShare: Double = 0.25
     /// A transcription that is shorter than this share of the recognised text gets a warning.
@@ -37,6 +37,13 @@ struct AdaptMaterial: Sendable {
     private var unused: [(page: String, defect: Defect)] = []
 
     var runs: [LabelledRun] { training.flatMap(\.labels.runs) }
+
+    /// Whether most pages are illegible as print, or were read as handwriting.
+    var looksHandwritten: Bool {
+        let usable: [[Word]] = (heldOut + training.map(\.page)).map(\.lines.words)
+        let printed: Int = usable.count { words in 2 * words.count { $0.source == .handwriting } <= words.count }
+        return unused.count { $0.defect == .illegible } + usable.count - printed > printed
+    }
 
     init(_ pages: [AdaptPage], labels source: AdaptReport.Labels, alphabet: Alphabet) {
         var usable: [(page: AdaptPage, labels: LabelledPage)] = []

@@ -48,11 +48,11 @@ extension OperationContext {
 private struct AdaptOperation: Sendable {
     private static let defaultPageCount: (transcribed: Int, others: Int) = (50, 20)
 
-    let session: AdaptSession
+    private(set) var session: AdaptSession
     private let name: String
     private let folder: String
     private let model: TrainedData
-    private let declaration: String
+    private let properties: ModelProperties
     private let launch: TrainerLaunch
     private let reader: ReaderDefinition?
 
@@ -64,7 +64,7 @@ private struct AdaptOperation: Sendable {
             OperationError("\(path) cannot be adapted: \(reason)", hint: "choose another --language, or reinstall it")
         }
         // The declaration needs room, too.
-        let limit: Int = TrainedData.byteLimit - 1_024
+        let limit: Int = TrainedData.byteLimit - 1_024 - Vocabulary.byteLimit
         guard let bytes = try? Files.read(path, upTo: limit + 1),
             let properties = ModelProperties(of: session.base, in: session.tessdata)
         else { throw unusable("it is unreadable or damaged") }
@@ -81,7 +81,7 @@ private struct AdaptOperation: Sendable {
                 isConfined: session.settings.worker.sandbox == .on,
                 memoryLimitBytes: UInt64(session.settings.worker.memoryByteCount))
         else { throw AdaptProblem.noTrainer }
-        (self.launch, declaration, reader) = (launch, properties.adaptedDeclaration, try session.reader())
+        (self.launch, self.properties, reader) = (launch, properties, try session.reader())
         try ModelStaging(in: destination(), waits: true).clean(keeping: LineModelFiles.name)
     }
 
@@ -107,6 +107,13 @@ private struct AdaptOperation: Sendable {
         let material: AdaptMaterial = await session.queue.run { [labels = report.labels] in
             AdaptMaterial(pages, labels: labels, alphabet: model.alphabet)
         }
+        if report.labels == .transcriptions, material.looksHandwritten, properties.suitsLineModel,
+            session.lineModels.contains(Profile.handwritingModel)
+        {
+            var operation: AdaptOperation = self
+            if session.profile.quality != .best { operation.session.profile.quality = .auto }
+            return try await operation.learnWords(of: pages, &report)
+        }
         try material.check(&report)
         for warning in report.labels == .transcriptions ? material.warnings : [] {
             session.context.report(.warning(HumanText.printable(warning)))
@@ -119,8 +126,36 @@ private struct AdaptOperation: Sendable {
 
         let rehearsal: [LabelledRun] = try await rehearsal(for: material.runs)
         try await session.queue.run { try train(on: TrainingSet(material.runs, rehearsal: rehearsal)) }
-        let reread: [AdaptPage] = try await session.read(
-            material.heldOut, with: (name, folder), step: "Testing the model")
+        try await installIfBetter(on: material.heldOut, than: before, &report)
+    }
+
+    /// Tesseract's network cannot learn handwriting. The new model is the base with the words of the transcriptions.
+    private func learnWords(of pages: [AdaptPage], _ report: inout AdaptReport) async throws {
+        report.quality = session.profile.quality.rawValue
+        let material: HandwrittenMaterial = await session.queue.run { HandwrittenMaterial(pages) }
+        try material.check(&report)
+        let heldOut: [AdaptPage] = try await session.read(material.heldOut, step: "Reading handwriting")
+        if let page = heldOut.first(where: { $0.problem != nil }) {
+            throw OperationError(HumanText.printable("\(page.name): \(page.problem ?? "")"), hint: "run `node doctor`")
+        }
+        let before: HeldOutScore = await score(heldOut)
+        report.before = before
+        report.wordCount = try await session.queue.run {
+            let texts: [String] = material.training.compactMap(\.reference) + [properties.handwrittenWords]
+            let words: [String] = Vocabulary.words(in: texts)
+            var learnt: ModelProperties = properties
+            learnt.handwrittenWords = words.joined(separator: "\n")
+            try save(model.adopting(networkOf: model, declaration: learnt.adaptedDeclaration))
+            return words.count
+        }
+        try await installIfBetter(on: heldOut, than: before, &report)
+    }
+
+    /// Tests the model in `folder`.
+    private func installIfBetter(on heldOut: [AdaptPage], than before: HeldOutScore, _ report: inout AdaptReport)
+        async throws
+    {
+        let reread: [AdaptPage] = try await session.read(heldOut, with: (name, folder), step: "Testing the model")
         for page in reread {
             guard let problem = page.problem else { continue }
             throw OperationError(
@@ -185,13 +220,17 @@ private struct AdaptOperation: Sendable {
         }
     }
 
-    /// Makes `folder` a model directory with the new model. Blocks.
+    /// Trains the network, and saves the new model. Blocks.
     private func train(on set: TrainingSet) throws {
         session.request.progress("Training", 0, set.count)
         let trained: TrainedData = try Trainer(launch).train(model, on: set) {
             session.request.progress("Training", $0, set.count)
         }
-        let adapted: TrainedData = model.adopting(networkOf: trained, declaration: declaration)
+        try save(model.adopting(networkOf: trained, declaration: properties.adaptedDeclaration))
+    }
+
+    /// Makes `folder` a model directory with the new model. Blocks.
+    private func save(_ adapted: TrainedData) throws {
         try AtomicFile.replace(ModelDirectory.path(of: name, in: folder), with: adapted.bytes, synchronises: false)
         let detector: String = DataDirectories.absolute(ModelDirectory.path(of: "osd", in: session.tessdata))
         guard symlink(detector, ModelDirectory.path(of: "osd", in: folder)) == 0 else { throw Errno.latest }

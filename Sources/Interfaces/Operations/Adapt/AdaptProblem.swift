@@ -13,8 +13,8 @@ enum AdaptProblem {
     static func illegible(with base: String) -> OperationError {
         OperationError(
             "\(base) reads almost nothing on these pages: they may be handwriting, or in another script",
-            hint: "only print and typescript can be learnt; check --language, or read handwriting with a fallback "
-                + "engine (docs/guides/fallback-engines.md)", code: "illegible_pages")
+            hint: "check --language; for handwriting, run `node models install handwriting`, and then use --truth, "
+                + "or --draft with --quality auto", code: "illegible_pages")
     }
 
     static func otherPages(_ labels: AdaptReport.Labels) -> OperationError {

@@ -59,7 +59,7 @@ package struct AdaptReport: Sendable {
 
     package let name: String
     package let base: String
-    package let quality: String
+    package internal(set) var quality: String
     package let labels: Labels
     package internal(set) var trainingPages: [String] = []
     package internal(set) var heldOutPages: [String] = []
@@ -67,6 +67,8 @@ package struct AdaptReport: Sendable {
     /// Of the training pages.
     package internal(set) var lineCount: Int = 0
     package internal(set) var characterCount: Int = 0
+    /// The distinct words that were learnt from handwriting; nil if the network was trained instead.
+    package internal(set) var wordCount: Int?
     package internal(set) var unusedLines: [(page: String, line: LineOmission)] = []
     package internal(set) var unknownCharacters: [Character] = []
     package internal(set) var before: HeldOutScore?

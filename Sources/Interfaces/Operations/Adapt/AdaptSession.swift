@@ -46,6 +46,8 @@ struct AdaptSession: Sendable {
     /// The model to start from.
     let base: String
     var profile: Profile
+    /// Those of `Profile.lineModels` that are installed.
+    let lineModels: [String]
     let slotCount: Int
     let queue = BlockingQueue("adapt")
 
@@ -62,6 +64,8 @@ struct AdaptSession: Sendable {
             LanguageWords.specification(written, installed: ModelDirectory.installed(in: tessdata).sorted()) ?? written
         var profile: Profile = settings.profile
         (profile.quality, profile.models, profile.reader) = (.better, .fast, nil)
+        lineModels = NodeSettings.optionalModels(settings, tessdata: tessdata).lineModel?.modelNames ?? []
+        profile.autoModels = lineModels
         self.profile = try profile.applying(request.recognition.options)
         guard LanguageSpecification.names(in: base)?.count == 1, !LanguageSpecification.isAutomatic(base) else {
             throw OperationError.badUsage(

@@ -21,7 +21,7 @@ package struct AdaptCommand: AsyncParsableCommand {
         discussion: """
             Fine-tunes the model of --language on this machine, and installs the result only if held-out pages improve; \
             otherwise it exits with status 1. Without --truth or --reader, it learns from the pages' confident words. \
-            --quality defaults to better.
+            Of transcribed handwriting, it learns the words. --quality defaults to better.
 
             Example: node adapt scans/ --truth corrected/ --language deu --name letters
             """)

@@ -25,6 +25,7 @@ extension AdaptReport {
         lines += unusedPages.prefix(Self.exampleCount.pages).map { "  \($0.page): \($0.reason)" }
         var isAbridged: Bool = unusedPages.count > Self.exampleCount.pages
         let partial: Int = unusedLines.count(where: \.line.isPartlyUsed)
+        if let wordCount { lines.append("Handwriting: \(wordCount) different words learnt") }
         if lineCount > 0 {
             lines.append(
                 "Lines: \(lineCount - unusedLines.count) usable, \(partial) usable in part, \(unusedLines.count - partial) unusable"
@@ -88,6 +89,7 @@ extension AdaptReport {
             ("training_pages", .array(trainingPages.map(JSONValue.text))),
             ("held_out_pages", .array(heldOutPages.map(JSONValue.text))),
             ("lines", JSONValue(lineCount)), ("characters", JSONValue(characterCount)),
+            ("handwritten_words", JSONValue(wordCount)),
             ("unused_pages", .array(pages)), ("unused_lines", .array(lines)),
             ("unknown_characters", .text(String(unknownCharacters))),
         ]

@@ -19,6 +19,8 @@ package struct ModelProperties: Hashable, Sendable {
     package let needsLigatureRepair: Bool
     /// Whether the accents that it reads are more reliable than the line model's.
     package let keepsAccents: Bool
+    /// What `adapt` has learnt from transcriptions of handwriting: one word per line, the most frequent first.
+    package var handwrittenWords: String
 
     private static let declarationPrefix: String = "ocr-cluster:"
 
@@ -44,12 +46,14 @@ package struct ModelProperties: Hashable, Sendable {
         suitsLineModel = flag("lines") ?? (script == "Latin" && alphabet.isModernLatin)
         needsLigatureRepair = flag("ligatures") ?? (script == "Fraktur" && alphabet.hasAngleBrackets)
         keepsAccents = flag("accents") ?? !alphabet.hasOnlyBorrowedAccents
+        handwrittenWords = declared["words"]?.replacing(",", with: "\n") ?? ""
     }
 
     /// What to append to the version component of a model that was adapted from this one. It starts with a line feed.
     package var adaptedDeclaration: String {
         "\n\(Self.declarationPrefix) adapted=1 base=\(base) script=\(script) lines=\(suitsLineModel ? 1 : 0)"
             + " ligatures=\(needsLigatureRepair ? 1 : 0) accents=\(keepsAccents ? 1 : 0)"
+            + (handwrittenWords.isEmpty ? "" : " words=" + handwrittenWords.replacing("\n", with: ","))
     }
 
     private static func declarations(in version: String) -> [Substring: String] {
@@ -58,7 +62,8 @@ package struct ModelProperties: Hashable, Sendable {
         for rest in version.split(separator: declarationPrefix, omittingEmptySubsequences: false).dropFirst() {
             for pair in rest.prefix(while: { !$0.isNewline }).split(whereSeparator: \.isWhitespace) {
                 let parts = pair.split(separator: "=", maxSplits: 1)
-                if parts.count == 2, isName(String(parts[1])) { values[parts[0]] = String(parts[1]) }
+                guard parts.count == 2, parts[0] == "words" || isName(String(parts[1])) else { continue }
+                values[parts[0]] = String(parts[1])
             }
         }
         return values
