@@ -9,21 +9,22 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-import test_models_install
 from api_nodes import Node, command, until
 from documents import tool
 from line_models import HANDWRITING, TINY, WHEEL, models_in
+from test_models_install import ModelTest
 from unusual_typeface import model_folder
 from written_pages import DPI, LETTER, written
 
 INSTALL = "models install handwriting"
-RUNTIME, RECOGNISER, DETECTOR = (HANDWRITING / name for name in ("libonnxruntime.so", "inference.onnx", "detector.onnx"))
+RUNTIME = HANDWRITING / "libonnxruntime.so"
+RECOGNISER, DETECTOR = HANDWRITING / "inference.onnx", HANDWRITING / "detector.onnx"
 WORDS = sorted(set(" ".join(LETTER).split()))
 WORD_LIST = "".join(f"{word}\n" for word in WORDS).encode()
 FILES: dict[str, bytes | Path] = {path.name: path for path in HANDWRITING.iterdir()} | {"eng.wordlist": WORD_LIST}
 
 
-class HandwritingTest(test_models_install.ModelTest):
+class HandwritingTest(ModelTest):
     """The only installed language is English."""
 
     def setUp(self) -> None:

@@ -39,7 +39,7 @@ struct AdaptMaterial: Sendable {
     var runs: [LabelledRun] { training.flatMap(\.labels.runs) }
 
     /// Whether most pages are illegible as print, or were read as handwriting.
-    var looksHandwritten: Bool {
+    var isMostlyHandwritten: Bool {
         let usable: [[Word]] = (heldOut + training.map(\.page)).map(\.lines.words)
         let printed: Int = usable.count { words in 2 * words.count { $0.source == .handwriting } <= words.count }
         return unused.count { $0.defect == .illegible } + usable.count - printed > printed

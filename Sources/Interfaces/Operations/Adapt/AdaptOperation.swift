@@ -107,7 +107,7 @@ private struct AdaptOperation: Sendable {
         let material: AdaptMaterial = await session.queue.run { [labels = report.labels] in
             AdaptMaterial(pages, labels: labels, alphabet: model.alphabet)
         }
-        if report.labels == .transcriptions, material.looksHandwritten, properties.suitsLineModel,
+        if report.labels == .transcriptions, material.isMostlyHandwritten, properties.suitsLineModel,
             session.lineModels.contains(Profile.handwritingModel)
         {
             var operation: AdaptOperation = self
