@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import lzma
+import random
 import re
 import shutil
 from pathlib import Path
@@ -191,3 +192,34 @@ class ReadingTests(HandwritingTest):
         self.assertIn(INSTALL, self.ocr("submit", self.page, "--batch=b", "--data-dir", node.data, status=3).stderr)
         self.install(FILES)
         self.assertIn("anchor", self.rows(node, "b")[0]["text"])
+
+
+class AdaptTests(HandwritingTest):
+    """The names are in no list, and resemble words that are."""
+
+    NAMES = ("brether", "childran", "mothor", "remein", "sprung", "rivor", "nigth", "hause", "untel", "reedy")
+
+    def transcription(self, seed: int) -> list[str]:
+        generator = random.Random(seed)
+        return [" ".join(generator.sample(self.NAMES, 6)) for _ in range(4)]
+
+    def test_adapt_learns_the_words_of_handwriting_and_brings_them_to_another_node(self) -> None:
+        for name in "scans", "truth":
+            (self.folder / name).mkdir()
+        for seed in range(4):
+            (self.folder / f"scans/{seed}.png").write_bytes(written(self.transcription(seed), seed)[0])
+            (self.folder / f"truth/{seed}.txt").write_text("\n".join(self.transcription(seed)))
+        adapt = ("adapt", "scans", "--truth=truth", "--language=eng", "--name=own", "--quality=plain", "--workers=1", "--json")
+        self.assertIn(INSTALL, self.ocr(*adapt, status=1).stderr)
+        shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
+        report = json.loads(self.ocr(*adapt).stdout)
+        self.assertEqual((report["handwritten_words"], len(report["held_out_pages"])), (len(self.NAMES), 1))
+
+        other = models_in(self.models) + f'tessdata = "{model_folder(self.folder / "other")}"\n'
+        node = Node(self.folder / "node", self.addCleanup, other, quality="")
+        self.page.write_bytes(written(self.transcription(9), 9)[0])
+        counts = {}
+        for language in "eng", "own":
+            text = self.ocr("run", self.page, "--language", language, "--data-dir", node.data).stdout
+            counts[language] = sum(word in self.NAMES for word in text.lower().split())
+        self.assertGreaterEqual(counts["own"], counts["eng"] + 10, counts)
