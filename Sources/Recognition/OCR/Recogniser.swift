@@ -122,6 +122,10 @@ package final class Recogniser {
         defer { ocr_release_spare_memory() }
         let directory = try directory(of: language, profile.models)
         try check(profile, language: language, in: directory)
+        // The node notices a removed detector only after a moment, and the job must not be read without it meanwhile.
+        guard !profile.needsHandwriting || lineModelFiles?.readsHandwriting == true else {
+            throw Failure(.languageUnavailable, "no handwriting model; run `node models install handwriting`")
+        }
         lists = WordLists(words: profile.userWords, patterns: profile.userPatterns)
         var outputs = OutputCollector(profile.outputs)
         let known: KnownFiles.File = knownFiles.file(image, version: version)
