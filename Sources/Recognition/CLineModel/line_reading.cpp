@@ -12,7 +12,7 @@ using namespace ocr;
 namespace {
 
 // Columns of the network's input for a character, and for a frame. The cost grows with the width, and so does memory.
-constexpr double character_columns = 12;
+constexpr double character_columns = 12, usual_height = 48;
 constexpr int frame_columns = 8, least_frames = 4, frame_limit = 250;
 // The network leaves out spaces readily: one is set where its probability reaches this, or a half before punctuation.
 constexpr float space_probability = 0.15f;
@@ -27,21 +27,24 @@ float on_tesseract_scale(double weakest) { return static_cast<float>(90 * weakes
 float ocr::confirmed_confidence(float own) { return 20 + 75 * std::sqrt(own / 90); }
 
 LineNetwork::LineNetwork(ocr_line_model &model) : model(model) {
+    int space = 0;
     for (size_t index = 0; index < model.characters.size(); index++) {
         const std::u32string codes = decoded(model.characters[index]);
-        const bool is_space = index + 1 == model.characters.size();
-        if (index > 0 && !is_space && !(codes.size() == 1 && codes[0] > ' ' && is_latin(codes[0]))) continue;
+        if (codes == U" ") space = static_cast<int>(index);
+        if (index > 0 && !(codes.size() == 1 && codes[0] > ' ' && is_latin(codes[0]))) continue;
         classes.push_back(static_cast<int>(index));
         characters += index == 0 ? U'\0' : codes[0];
     }
+    classes.push_back(space);
+    characters += U' ';
 }
 
 std::vector<float> LineNetwork::frames(Pix *grey, const Band &band, double pitch) {
-    const double natural = ocr_line_model::height / band.height;
-    const double scale = std::clamp(character_columns / pitch, 0.45 * natural, 1.2 * natural);
+    const double natural = model.height / band.height;
+    const double scale = std::clamp(character_columns * model.height / usual_height / pitch, 0.45 * natural, 1.2 * natural);
     const int width = frame_columns * std::clamp(static_cast<int>(std::lround(band.length * scale / frame_columns)), least_frames, frame_limit);
     LineFrames output;
-    if (!model.run(band.pixels(grey, width, ocr_line_model::height).data(), width, output)) {
+    if (!model.run(band.pixels(grey, width, model.height).data(), width, model.height, output)) {
         throw std::runtime_error("the line model failed: " + model.error);
     }
     std::vector<float> result;

@@ -2,15 +2,20 @@
 
 /// A network that takes one grey image.
 package protocol Network {
-    /// Runs it, and lends its output to `body`.
-    ///
-    /// - Parameter body: gets the values, and the sizes of their dimensions without that of the batch.
-    func run<Value>(_ image: Raster, _ body: (UnsafeBufferPointer<Float>, _ shape: [Int]) -> Value) throws -> Value
+    associatedtype Failure: Error
+
+    /// Runs it, and lends its output to `body`: a map of the image from a detector, and frames of classes from a recogniser.
+    func run<Value>(_ image: Raster, _ body: (NetworkOutput) -> Value) throws(Failure) -> Value
 }
 
-/// Grey pixels, row by row. White is 255.
-package struct Raster {
-    package let width: Int
-    package let height: Int
-    package var pixels: [UInt8]
+/// Probabilities, row by row.
+package struct NetworkOutput {
+    package let values: UnsafeBufferPointer<Float>
+    package let columnCount: Int
+
+    package init(values: UnsafeBufferPointer<Float>, columnCount: Int) {
+        (self.values, self.columnCount) = (values, columnCount)
+    }
+
+    var rowCount: Int { values.count / max(columnCount, 1) }
 }

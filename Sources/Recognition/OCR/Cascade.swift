@@ -16,6 +16,10 @@ struct Cascade {
     private static let toleratedPaleShare: Double = 0.1
     /// Above this rate, the direction of the lines is a guess too.
     private static let legibleRate: Float = 0.5
+    /// Nearly all handwritten pages have at least this rate, and few printed ones.
+    private static let handwrittenRate: Float = 0.6
+    /// The words that are enough to tell a language.
+    private static let textWordCount: Int = 10
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -29,12 +33,17 @@ struct Cascade {
 
     /// The clockwise quarter turns that a page still needs, if most of its legible text was found in rotated lines.
     func turns(after page: Page, _ estimate: ErrorEstimate?) -> Int {
-        guard prepares, let estimate, estimate.rate < Self.legibleRate else { return 0 }
+        guard prepares, let estimate, estimate.rate < Self.legibleRate || page.isHandwritten else { return 0 }
         return page.lines.contains(where: \.isVerticalScript) ? 0 : page.lines.uprightTurns
     }
 
     /// Whether a detected language is checked after the page has been read, which may read it again.
     var checksLanguage: Bool { profile.quality != .plain }
+
+    /// The same for one page. The handwriting stage finds the language of a text itself.
+    func checksLanguage(of page: Page) -> Bool {
+        checksLanguage && !(page.isHandwritten && page.words.count >= Self.textWordCount)
+    }
 
     /// Whether Tesseract first reads the page as it is.
     ///
@@ -61,6 +70,18 @@ struct Cascade {
     func rereads(after estimate: @autoclosure () -> ErrorEstimate?) -> Bool {
         profile.needsLineModel && (profile.quality == .best || Self.exceedsTarget(estimate()))
     }
+
+    /// Whether the handwriting stage takes the place of the line model, if it is installed.
+    var allowsHandwriting: Bool { profile.needsHandwriting || profile.quality == .best }
+
+    /// Whether a page looks handwritten, and the batch was submitted without the model for that.
+    func lacksHandwriting(_ estimate: ErrorEstimate?) -> Bool {
+        profile.quality == .auto && !allowsHandwriting && Self.looksHandwritten(estimate)
+            && estimate?.cause != .language
+    }
+
+    /// Whether Tesseract has read as little of a page as it does of handwriting.
+    static func looksHandwritten(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 >= handwrittenRate }
 
     private static func exceedsTarget(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 > autoTarget }
 

@@ -17,6 +17,11 @@ struct PageJob {
     let deadline: ProcessorClock.Instant
     /// The models among which its language is chosen; none if the job names it.
     var candidates: [NamedModel] = []
+
+    /// Whether the script of a page was chosen without certainty. The detector takes many hands for Japanese or Arabic.
+    func hasGuessedScript(_ findings: PageFindings?) -> Bool {
+        !candidates.isEmpty && findings?.scriptConfidence ?? 0 < OrientationDetector.certainScript
+    }
 }
 
 /// What recognition made of the pixels of a page.
@@ -79,26 +84,33 @@ extension Recogniser {
     ) throws(Failure) -> ScannedPage {
         let shownDegrees: Double = page.inFile.leftDegrees
         var prepared: PreparedPage = try prepare(&page, job)
-        var first: ScannedPage = try read(
-            &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
-            used: used)
-        if case let turns = Cascade(job.profile).turns(after: first.page, first.notes.estimate), turns != 0 {
+        func upright(_ page: inout DecodedPage) throws(Failure) -> ScannedPage {
+            func reading(_ page: inout DecodedPage) throws(Failure) -> ScannedPage {
+                try read(
+                    &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels,
+                    keepsPicture: keepsPicture, used: used)
+            }
+            let first: ScannedPage = try reading(&page)
+            let turns: Int = Cascade(job.profile).turns(after: first.page, first.notes.estimate)
+            guard turns != 0 else { return first }
             try page.turn(quarterTurns: turns)
-            first = try read(
-                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
-                used: used)
+            return try reading(&page)
         }
-        guard Cascade(job.profile).checksLanguage else { return first }
+        var first: ScannedPage = try upright(&page)
+        guard Cascade(job.profile).checksLanguage(of: first.page) else { return first }
         let degrees: Double = page.inFile.leftDegrees
         do throws(Failure) {
-            guard let other = try otherLanguage(for: first, on: page, job) else { return first }
+            let written: String? = try handwritingLanguage(for: first, job)
+            guard let other = written == nil ? try otherLanguage(for: first, on: page, job) : written else {
+                return first
+            }
             prepared.language = other
             prepared.findings?.language = other
-            let second: ScannedPage = try read(
-                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
-                used: used)
+            let second: ScannedPage = try upright(&page)
             // Only the second reading fits a page that it has turned.
-            let isBetter: Bool = second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1
+            let isBetter: Bool =
+                written == nil
+                ? second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1 : second.page.outweighs(first.page)
             return isBetter || page.inFile.leftDegrees != degrees ? second : first
         } catch {
             guard error.code == .timeout, page.inFile.leftDegrees == degrees else { throw error }
@@ -132,7 +144,12 @@ extension Recogniser {
         {
             notes.add(remark: "read at quality better, because the line model does not suit \(unsuited.name)")
         }
-        if let missing = missingModel(for: read.page, prepared, job) {
+        if Cascade(job.profile).lacksHandwriting(notes.estimate),
+            engine.namedModels.allSatisfy(\.properties.suitsLineModel) || job.hasGuessedScript(prepared.findings)
+        {
+            notes.estimate?.cause = .handwriting
+        }
+        if !read.page.isHandwritten, let missing = missingModel(for: read.page, prepared, job) {
             notes.add(remark: "page \(job.number) seems to be in \(missing), for which the batch has no model")
             notes.estimate?.cause = .language
         }

@@ -1,4 +1,4 @@
-// The network that rereads lines at `--quality best`.
+// The networks that find and read lines.
 
 #ifndef CLINEMODEL_H
 #define CLINEMODEL_H
@@ -11,7 +11,7 @@
 extern "C" {
 #endif
 
-// A PP-OCR recognition network; lines/line_model.h has its C++ interface.
+// A CTC line recogniser or a line detector; lines/line_model.h has its C++ interface.
 typedef struct ocr_line_model ocr_line_model;
 
 // Loads ONNX Runtime from `path`, once, with telemetry off. Call it before the sandbox closes. False, and a text in `error`,
@@ -22,10 +22,22 @@ const char *ocr_line_runtime_version(void);
 // Loads a model from the bytes of an ONNX file, which are not kept. `characters` has one character per line, without the blank
 // and the space; null takes them from the model's `character` metadata. Null, and a text in `error`, on failure.
 ocr_line_model *ocr_line_model_create(
-    const uint8_t *bytes, size_t byte_count, const char *characters, char *error, size_t capacity);
+    const uint8_t *bytes, size_t byte_count, const char *characters, bool is_detector, char *error, size_t capacity);
 void ocr_line_model_free(ocr_line_model *model);
-// Writes the likeliest text of 48 rows of `width` grey pixels to `text`. False, and why in `text`, on failure.
-bool ocr_line_model_read(ocr_line_model *model, const uint8_t *grey, int width, char *text, size_t capacity);
+// The rows of a recogniser's input.
+int ocr_line_model_height(const ocr_line_model *model);
+// The text of a recogniser's class, which is empty for the blank; null after the last.
+const char *ocr_line_model_character(const ocr_line_model *model, size_t index);
+
+// Probabilities, row by row: a recogniser's classes for each frame, or a detector's map. Null, with an `error`, on failure.
+typedef struct ocr_network_output {
+    const float *values;
+    int row_count, column_count;
+    const char *error;
+} ocr_network_output;
+
+// Runs a model on grey pixels. The output is valid until its next run.
+ocr_network_output ocr_line_model_run(ocr_line_model *model, const uint8_t *grey, int width, int height);
 
 #ifdef __cplusplus
 }

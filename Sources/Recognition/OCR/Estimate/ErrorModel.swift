@@ -41,7 +41,11 @@ enum ErrorModel {
     static func estimate(_ page: Page, facts: ocr_page, isPlain: Bool, engine: Engine) -> ErrorEstimate? {
         let words: [Word] = page.words
         guard !words.isEmpty else { return facts.has_ink ? ErrorEstimate(rate: 1, cause: .ink) : nil }
-        var evidence: [Evidence: Float] = Self.evidence(of: words, engine: engine)
+        // The confidences of the handwriting stage are probabilities already.
+        let printed: [Word] = words.filter { $0.source != .handwriting }
+        let misread: Float = words.reduce(0) { $0 + ($1.source == .handwriting ? 1 - $1.confidence / 100 : 0) }
+        var evidence: [Evidence: Float] = printed.isEmpty ? [:] : Self.evidence(of: printed, engine: engine)
+        evidence = evidence.mapValues { $0 * (Float(printed.count) / Float(words.count)) }
         let (dropped, pale) = (Float(facts.dropped_line_count), Float(facts.pale_share))
         evidence[.droppedLines] = dropped / (dropped + Float(page.lines.count))
         (evidence[.unreadInk], evidence[.paleInk]) = (facts.has_ink ? 1 : 0, pale * pale)
@@ -51,12 +55,13 @@ enum ErrorModel {
         let values: [Float] = Evidence.allCases.map { (evidence[$0, default: 0] * 10_000).rounded() / 10_000 }
         func part(_ cause: ErrorEstimate.Cause) -> Float {
             Evidence.allCases.filter { $0.cause == cause }.reduce(0) { $0 + $1.weight * values[$1.rawValue] }
+                + (cause == .words ? misread / Float(words.count) : 0)
         }
         let causes: [ErrorEstimate.Cause] = [.words, .ink, .order]
         var estimate = ErrorEstimate(
             rate: causes.reduce(0) { $0 + part($1) }, cause: causes.max { part($0) < part($1) } ?? .words,
             evidence: values)
-        if 100 - 100 * estimate.rate < PageThreshold.review.limit,
+        if 100 - 100 * estimate.rate < PageThreshold.review.limit, !page.isHandwritten,
             FunctionWords.language(of: page.text, otherThan: engine.namedModels.map(\.properties.base)) != nil
         {
             estimate.cause = .language

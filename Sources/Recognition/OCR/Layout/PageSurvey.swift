@@ -99,6 +99,14 @@ final class PageSurvey {
     /// The flattened page, which the survey owns.
     func image(withoutTables: Bool) -> OpaquePointer { ocr_survey_image(handle, withoutTables) }
 
+    /// The strokes that run down the page, each from its top.
+    var verticalRules: [(PagePoint, PagePoint)] {
+        let toPage: PageMap = toLevel.inverse
+        return rules(areVertical: true).map {
+            (toPage.point(PagePoint(x: $0.atBegin, y: $0.begin)), toPage.point(PagePoint(x: $0.atEnd, y: $0.end)))
+        }
+    }
+
     /// In level coordinates.
     private func rules(areVertical: Bool) -> [PageInk.Rule] {
         copied(ocr_rule()) { ocr_survey_strokes(handle, areVertical, $0, $1) }

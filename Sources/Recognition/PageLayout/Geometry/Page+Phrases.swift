@@ -60,7 +60,8 @@ extension Region {
     package var isCredibleTable: Bool {
         guard kind == .table else { return false }
         let words: [Word] = paragraphs.flatMap { $0.lines.flatMap(\.words) }
-        let isRecognised: Bool = words.share { $0.source == .tesseract || $0.source == .lineModel } > Share.most
+        let isRecognised: Bool =
+            words.share { [.tesseract, .lineModel, .handwriting].contains($0.source) } > Share.most
         return rows.joined().share { $0 != nil } > (isRecognised ? Share.most : Share.few)
     }
 

@@ -1,4 +1,4 @@
-// The line model of `--quality best`: a PP-OCR recognition network, run by ONNX Runtime. CLineModel.h loads and frees it.
+// A line recogniser or a line detector, run by ONNX Runtime. CLineModel.h loads and frees it.
 
 #pragma once
 
@@ -20,18 +20,27 @@ struct LineFrames {
 };
 
 struct ocr_line_model {
-    static constexpr int height = 48;
     // Narrower lines give no frame. Memory grows with the width, so callers should split lines long before the maximum.
     static constexpr int minimum_width = 16;
     static constexpr int maximum_width = 8000;
 
-    // UTF-8, by class. The first is the CTC blank (""), the last the space.
+    // Pixels of the blank image that a model is tried on.
+    static constexpr int tested_side = 64;
+
+    // Of its input: the rows, the planes, and the values of black and white.
+    int height = 0, colour_count = 0;
+    float black = 0, white = 0;
+    // UTF-8, by class. The first is the CTC blank (""). A detector has none.
     std::vector<std::string> characters;
     // Why the last `run` failed.
     std::string error;
 
-    // Reads `height` rows of `width` grey pixels without gaps, 255 being white. Does not throw.
-    bool run(const uint8_t *grey, int width, LineFrames &frames);
+    // The output of `ocr_line_model_run`.
+    LineFrames latest;
+
+    bool is_detector() const { return characters.empty(); }
+    // Reads `rows` rows of `width` grey pixels without gaps, 255 being white. Does not throw.
+    bool run(const uint8_t *grey, int width, int rows, LineFrames &frames);
 
     std::shared_ptr<void> session;
     std::string input_name, output_name;

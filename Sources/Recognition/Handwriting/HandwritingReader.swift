@@ -1,0 +1,63 @@
+// Finds the lines of a page, and recognises those that Tesseract has not read with certainty.
+
+import PageModel
+
+/// A detector and a recogniser.
+package struct HandwritingReader<Runner: Network> {
+    private let detector: Runner
+    private let recogniser: Runner
+    private let alphabet: Alphabet
+    private let height: Int
+
+    /// - Parameter height: the rows of the recogniser's input.
+    package init(detector: Runner, recogniser: Runner, alphabet: Alphabet, height: Int) {
+        (self.detector, self.recogniser, self.alphabet, self.height) = (detector, recogniser, alphabet, height)
+    }
+
+    /// Runs both networks. Their output is decoded later, when its language is known.
+    ///
+    /// - Parameters:
+    ///   - image: the page, at any scale.
+    ///   - printed: what Tesseract has read, in the pixels of `image`.
+    package func read(_ image: Raster, beside printed: Page) throws(Runner.Failure) -> WrittenPage {
+        let certain = PrintedWords(printed)
+        let paths: [TextPath] = try LineFinder.paths(on: image, detector: detector, lineHeight: certain.lineHeight)
+        var lines: [WrittenLine] = []
+        for turns in 0...1 {
+            let along: [TextPath] = paths.filter { $0.quarterTurns % 2 == turns }
+            let open: [TextPath] = along.compactMap(certain.openPart)
+            // Lines that Tesseract has read show the direction.
+            let isInverted: Bool = try turns == 1 || open.count == along.count ? areInverted(open, on: image) : false
+            for path in open { lines.append(try line(along: isInverted ? path.reversed : path, on: image)) }
+            lines += along.filter { certain.openPart(of: $0) == nil }.map { WrittenLine(path: $0, frames: []) }
+        }
+        return WrittenPage(lines: lines, printed: printed)
+    }
+
+    private func line(along path: TextPath, on image: Raster) throws(Runner.Failure) -> WrittenLine {
+        let frames: [Frame] = try recogniser.run(path.strip(on: image, height: height)) { Frame.all(in: $0, alphabet) }
+        return WrittenLine(path: path, frames: frames)
+    }
+
+    /// Whether the longest lines read clearly better the other way round.
+    private func areInverted(_ paths: [TextPath], on image: Raster) throws(Runner.Failure) -> Bool {
+        var (forward, backward): (Float, Float) = (0, 0)
+        for whole in paths.sorted(by: { $0.length > $1.length }).prefix(Sample.lineCount) {
+            let path: TextPath = whole.part(from: 0, to: min(whole.length, Sample.length * whole.thickness))
+            forward += try line(along: path, on: image).frames.legibility
+            backward += try line(along: path.reversed, on: image).frames.legibility
+            if abs(forward - backward) >= Sample.clearLead { break }
+        }
+        return backward > Sample.invertedRatio * forward
+    }
+}
+
+/// The lines that are read both ways.
+private enum Sample {
+    static let lineCount: Int = 5
+    /// In thicknesses.
+    static let length: Double = 20
+    /// In legible characters: the lead that ends the comparison, and the ratio that turns the lines.
+    static let clearLead: Float = 5
+    static let invertedRatio: Float = 1.3
+}
