@@ -46,7 +46,8 @@ extension Recogniser {
         let written: WrittenPage = try reader.read(try page.raster(), beside: printed)
         let own: String? = context.models.map(\.properties.base).first(where: model.files.wordLanguages.contains)
         let language: String? = Self.language(of: written.greedyText, among: model.files.wordLanguages, own: own)
-        let words = LanguageModel(try model.lexicon(of: language), names: context.profile.userWords)
+        let names: [String] = [context.profile.userWords] + context.models.map(\.properties.handwrittenWords)
+        let words = LanguageModel(try model.lexicon(of: language), names: names.joined(separator: "\n"))
         var merged: MergedPage = written.merged(words, rules: survey.verticalRules)
         for line in merged.page.join(merged.additions) {
             merged.page.insert(Region(box: line.box, paragraphs: [Paragraph(lines: [line])]))
