@@ -13,6 +13,10 @@
 #include <sstream>
 #include <stdexcept>
 
+#ifdef __SSE__
+#include <xmmintrin.h>
+#endif
+
 namespace {
 
 // Positions in OrtApi, a table of functions to which releases only append.
@@ -151,6 +155,17 @@ void to_frames(const ocr_line_model &model, const std::vector<int64_t> &sizes, L
     frames.probabilities = {copy, copy->data()};
 }
 
+// Treats denormal numbers as zero while it lives. They make the detector four times slower on Intel processors. The
+// runtime's own option would change Tesseract's arithmetic too.
+struct WithoutDenormals {
+#ifdef __SSE__
+    static constexpr unsigned flush_to_zero = 0x8000, denormals_are_zero = 0x40;
+    const unsigned before = _mm_getcsr();
+    WithoutDenormals() { _mm_setcsr(before | flush_to_zero | denormals_are_zero); }
+    ~WithoutDenormals() { _mm_setcsr(before); }
+#endif
+};
+
 void infer(const ocr_line_model &model, const uint8_t *grey, int width, int height, LineFrames &frames) {
     if (width < model.minimum_width || width > model.maximum_width) {
         throw std::runtime_error("a line of " + std::to_string(width) + " columns is outside the supported range");
@@ -165,6 +180,7 @@ void infer(const ocr_line_model &model, const uint8_t *grey, int width, int heig
         std::transform(grey, grey + pixel_count, values_of(input) + colour * pixel_count, [&](uint8_t value) { return value / 127.5f * half + black; });
     }
 
+    [[maybe_unused]] const WithoutDenormals mode;
     const char *input_name = model.input_name.c_str(), *output_name = model.output_name.c_str();
     void *input_value = input.get(), *no_options = nullptr;
     const auto output = make(

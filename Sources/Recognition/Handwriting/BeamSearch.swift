@@ -42,23 +42,25 @@ struct BeamSearch {
         /// Offsets the language model's preference for less text.
         static let character: Float = 2.2
         static let space: Float = 1
-        /// Hypotheses that are kept, and how far they may fall behind the best.
-        static let width: Int = 48
+        /// How far a hypothesis may fall behind the best.
         static let range: Float = 12
     }
 
     private let model: LanguageModel
+    private let width: Int
     private var beam: [Hypothesis]
     private var steps: [Step] = []
 
-    /// - Parameter state: of the text before the frames.
-    init(_ frames: ArraySlice<Frame>, _ model: LanguageModel, after state: LanguageModel.State) {
-        (self.model, beam) = (model, [Hypothesis(state: state)])
+    /// - Parameters:
+    ///   - state: of the text before the frames.
+    ///   - width: the hypotheses that are kept.
+    init(_ frames: ArraySlice<Frame>, _ model: LanguageModel, after state: LanguageModel.State, width: Int) {
+        (self.model, self.width, beam) = (model, width, [Hypothesis(state: state)])
         for index in frames.indices { advance(frames[index], number: index) }
     }
 
     /// The best first.
-    func results(limit: Int) -> [Result] {
+    func results(limit: Int = .max) -> [Result] {
         let scored: [(step: Int, score: Float)] = beam.map { given in
             var ended: Hypothesis = given
             ended.state = model.state(after: .space, given.state)
@@ -86,7 +88,7 @@ struct BeamSearch {
             best = max(best, beam[index].score)
         }
         guard !frame.candidates.isEmpty else { return }
-        let weakest: Float = beam.count < Weights.width ? -.infinity : beam.reduce(best) { min($0, $1.score) }
+        let weakest: Float = beam.count < width ? -.infinity : beam.reduce(best) { min($0, $1.score) }
         for given in earlier {
             for candidate in frame.candidates where candidate.symbol != .space || given.last != .space {
                 let paths: Float =
@@ -110,7 +112,7 @@ struct BeamSearch {
             }
         }
         let order: [Int] = beam.indices.sorted { beam[$0].score > beam[$1].score }
-        beam = order.prefix(Weights.width).map { beam[$0] }.filter { $0.score >= best - Weights.range }
+        beam = order.prefix(width).map { beam[$0] }.filter { $0.score >= best - Weights.range }
         for index in beam.indices {
             guard let shown = beam[index].pending.take() else { continue }
             steps.append(Step(shown: shown, frame: number, before: beam[index].step))

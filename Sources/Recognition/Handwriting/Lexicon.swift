@@ -41,6 +41,9 @@ package struct Lexicon: Sendable {
                 pairs.add(first + second, weight: powf(Float(rank) + Limits.rankOffset, -Limits.pairExponent))
             }
         }
+        words.pack()
+        pairs.pack()
+        grams.pack()
     }
 
     /// Calls `take` with the number of each line and its runs of letters, each followed by a space.

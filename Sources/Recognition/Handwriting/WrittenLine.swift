@@ -10,6 +10,8 @@ struct WrittenLine {
         static let leastConfidence: Float = 0.6
         static let leastShortConfidence: Float = 0.8
         static let shortLength: Int = 3
+        /// The readings of a line that the search keeps.
+        static let beamWidth: Int = 64
         /// The readings of a word that are compared, and the least chance of one that is kept.
         static let readingCount: Int = 16
         static let leastAlternative: Float = 0.02
@@ -30,7 +32,8 @@ struct WrittenLine {
     func words(_ model: LanguageModel) -> [Word] {
         let frames: [Frame] = frames.withFixedNumbers
         let text: [BeamSearch.Step] =
-            BeamSearch(frames[...], model, after: model.start).results(limit: 1).first?.steps ?? []
+            BeamSearch(frames[...], model, after: model.start, width: Limits.beamWidth).results(limit: 1).first?.steps
+            ?? []
         let runs: [ArraySlice<BeamSearch.Step>] = text.split { $0.shown == " " }
         var state: LanguageModel.State = model.start
         return runs.map { run in
@@ -52,7 +55,7 @@ struct WrittenLine {
         after state: LanguageModel.State
     ) -> Word {
         let text: String = Self.text(of: run)
-        let results: [BeamSearch.Result] = BeamSearch(frames, model, after: state).results(limit: Limits.readingCount)
+        let results: [BeamSearch.Result] = BeamSearch(frames, model, after: state, width: Limits.readingCount).results()
         var chances: [(text: String, key: String, chance: Float)] = []
         for result in results {
             let rival: String = Self.text(of: result.steps.split { $0.shown == " " }.joined(separator: []))
