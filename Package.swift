@@ -282,8 +282,11 @@ let package = Package(
             settings: hot),
         library(
             "Sources/Data/ResultDatabases",
-            uses: "CCompression ClusterModel Ledger Results SQLite SearchWords SystemPackage SystemSupport Wire",
-            settings: hot),
+            uses:
+                """
+                CCompression ClusterModel Ledger PageFormats PageModel Results SQLite SearchWords SystemPackage
+                SystemSupport Wire
+                """, settings: hot),
         library("Sources/Data/Reports", uses: "ClusterModel Results"),
         library("Sources/Data/AdminCodec", uses: "ClusterModel Reports Results Submission Wire"),
 
@@ -308,7 +311,8 @@ let package = Package(
             uses:
                 """
                 ClusterModel Coordination ImageSources Ledger Logging Membership NodeCluster NodeCore NodeSupport
-                OCR ObjectStorage PageFormats Readers ServiceLifecycle SystemSupport Transport Wire WorkerMain WorkerPool
+                OCR ObjectStorage PageFormats Readers ResultDatabases ServiceLifecycle SystemSupport Transport Wire
+                WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeServices",
@@ -350,7 +354,7 @@ let package = Package(
                 """
                 Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources Ledger NodeCluster
                 NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage PageFormats PageModel Readers Reports
-                ResultDatabases Results Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                ResultDatabases Results SearchWords Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/Backups",

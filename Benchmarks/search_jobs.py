@@ -1,5 +1,5 @@
 """`node search` over four nodes with a million synthetic texts, beside SQLite's own full text over an export of a
-tenth, and near searches beside exact ones; and `search_sink`.
+tenth, and near searches beside exact ones; `search_sink`; and `search_names`.
 
 Words are those of BENCH_CORPUS, or else of the manual, by their frequency there, and made-up ones behind them: a few
 words are in nearly every text and most are in a handful, as in natural ones.
@@ -15,6 +15,7 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
+import search_names
 import search_sink
 from cluster_jobs import Cluster
 from harness import (
@@ -183,8 +184,13 @@ def measure_sink(settings: Settings, report: Report) -> None:
     search_sink.measure(settings, report, words, queries | {what: near, "no hit": "zzqqzzqq"}, pages)
 
 
+def measure_names(settings: Settings, report: Report) -> None:
+    pages = int(environment_number("BENCH_SEARCH_SINK_PAGES", settings.search_records))
+    search_names.measure(settings, report, vocabulary(settings), pages)
+
+
 def add_rows(settings: Settings, report: Report) -> None:
-    for part in measure, measure_sink:
+    for part in measure, measure_sink, measure_names:
         try:
             part(settings, report)
         except (Unavailable, Failed, OSError, sqlite3.Error) as error:

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import random
+from collections.abc import Iterator
 from pathlib import Path
 
 from harness import (
@@ -34,18 +35,23 @@ LINE = {
 }
 
 
-def write_sink(folder: Path, words: list[str], pages: int) -> None:
-    """A complete batch whose words follow Zipf's law."""
-    folder.mkdir(parents=True)
+def zipf_texts(words: list[str]) -> Iterator[str]:
+    """Pages whose words follow Zipf's law."""
     chance = random.Random(1)
     weights = list(itertools.accumulate(1 / rank for rank in range(1, len(words) + 1)))
+    while True:
+        yield " ".join(chance.choices(words, cum_weights=weights, k=PAGE_WORDS))
+
+
+def write_sink(folder: Path, texts: Iterator[str], pages: int, fields: dict[str, list[str]]) -> None:
+    """A complete batch. Every line has the further `fields`."""
+    folder.mkdir(parents=True)
     plain, packed = folder.parent / "lines", folder.parent / "lines.zst"
     for first in range(0, pages, SEGMENT_JOBS):
         with plain.open("w") as lines:
             for number in range(first, min(pages, first + SEGMENT_JOBS)):
-                text = " ".join(chance.choices(words, cum_weights=weights, k=PAGE_WORDS))
-                print(json.dumps({"job": f"{number:032x}", "source": f"/scans/{number}.png", "text": text} | LINE),
-                      file=lines)
+                job = {"job": f"{number:032x}", "source": f"/scans/{number}.png", "text": next(texts)}
+                print(json.dumps(job | LINE | fields), file=lines)
         run([system_tool("zstd", "zstd"), "-q", "--rm", str(plain)], 120)
         packed.rename(folder / f"{first}.b{'0' * 16}.s{packed.stat().st_size}.jsonl.zst")
     files = {
@@ -59,7 +65,7 @@ def write_sink(folder: Path, words: list[str], pages: int) -> None:
 def measure(settings: Settings, report: Report, words: list[str], queries: dict[str, str], pages: int) -> None:
     with Scratch() as folder:
         say(f"search: writing a sink of {pages:,} pages")
-        write_sink(folder / "sink/b", words, pages)
+        write_sink(folder / "sink/b", zipf_texts(words), pages, {})
 
         def search(query: str) -> Ran:
             ran = run([product_binary(settings, "node"), "search", query, "--from", str(folder / "sink")],

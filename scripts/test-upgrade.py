@@ -173,7 +173,7 @@ class Upgrade:
 
     def check_near_search(self, node: Node) -> None:
         word = max(filter(str.isalpha, self.text.split()), key=len)
-        result = execute(node.binary, "search", f"q{word[1:]}~", "--batch", "before", "--json", *node.flags)
+        result = execute(node.binary, "search", f"q{word[1:]}~1", "--batch", "before", "--json", *node.flags)
         found = sorted(json.loads(line)["source"] for line in result.stdout.splitlines())
         is_whole = (result.returncode, found) == (0, sorted(self.submitted["before"]))
         require(is_whole,

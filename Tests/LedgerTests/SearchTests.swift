@@ -211,7 +211,7 @@ struct SearchTests {
         let path: String = directory.path + "/other.sqlite"
         let file = try SearchFile.open(path, owner: Bits128(high: 0, low: 0), resultCount: nil)
         try file.transaction { () throws(LedgerError) in
-            for id in 1...10_001 as ClosedRange<Int64> { try file.add(["fox"], id: id) }
+            for id in 1...10_001 as ClosedRange<Int64> { try file.add(IndexedText(pages: ["fox"]), id: id) }
         }
         let job = SearchedJob(key: "", source: SourceReference(path: "/1"), batch: "")
         let found = try SearchConnection(path).search("fox", limit: 50, timeout: .seconds(600)) { ids in

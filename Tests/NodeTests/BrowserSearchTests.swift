@@ -33,8 +33,7 @@ struct BrowserSearchTests {
         try browser.wait("the suggestion", "document.querySelector('.suggestions a')?.innerText === '\(texts[index])'")
         try browser.keepPictures("search-suggestion")
         _ = try browser.value("document.querySelector('.suggestions a:last-of-type').click()")
-        try browser.wait(
-            "the near match", "document.querySelectorAll('.hits .near').length === 1 && \(Self.hasThumbnail)")
+        try browser.wait("the near match", "document.querySelectorAll('.hits .near').length === 1")
         try browser.keepPictures("search-near")
         _ = try browser.value("document.querySelector('.hits a').click()")
         try browser.wait(
@@ -59,6 +58,34 @@ struct BrowserSearchTests {
         try browser.open(site + "/review?below=100")
         try browser.wait("the review's thumbnail", Self.hasThumbnail)
         try browser.keepPictures("review-thumbnails")
+        #expect(browser.complaints.isEmpty, "\(browser.complaints)")
+    }
+
+    @Test func `a name search shows each hit as a strip of its scan, with the match in the outline`() async throws {
+        let port = try LoopbackPort.free()
+        let node = try RunningNode(workers: 1, flags: ["--http", "\(port)"])
+        let browser = try Browser()
+        #expect(node.command("submit", Self.sample).exitCode == 0 && node.command("wait").exitCode == 0)
+        // It has the sounds of Lighthouse.
+        let hit = try #require(node.command("search", "--name", "Lightthaus", "--json").lines.first)
+        let box = try #require(hit["box"] as? [Double])
+
+        try browser.open("http://127.0.0.1:\(port)/search?q=Lightthaus")
+        try browser.wait("no hit", "document.querySelector('main').innerText.includes('no matches')")
+        _ = try browser.value("document.querySelector('[role=search] [name=name]').click()")
+        _ = try browser.value("document.querySelector('[role=search]').requestSubmit()")
+        try browser.wait("the strip", "document.querySelector('.strip .hit')?.hidden === false")
+        let outline = try #require(
+            try browser.value(
+                """
+                (() => {
+                  const [hit, image] = [".strip .hit", ".strip img"].map((name) => document.querySelector(name).getBoundingClientRect());
+                  const scale = document.querySelector(".strip img").naturalWidth / image.width;
+                  return [hit.left - image.left, hit.top - image.top, hit.right - image.left, hit.bottom - image.top].map((side) => side * scale);
+                })()
+                """) as? [Double])
+        #expect(outline.count == 4 && zip(outline, box).allSatisfy { abs($0 - $1) < 3 }, "\(outline) for \(box)")
+        try browser.keepPictures("search-strips")
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }
 

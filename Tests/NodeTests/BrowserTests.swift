@@ -151,7 +151,7 @@ struct BrowserTests {
             try browser.open(site + address)
             try browser.wait(address, "document.querySelector('main').innerText.includes('<img src=x onerror=')")
             let hurt =
-                "window.isHurt === true || [...document.images].some((image) => !image.closest('.sheet, .thumbnail'))"
+                "window.isHurt === true || [...document.images].some((image) => !image.closest('.sheet, .strip, .thumbnail'))"
             #expect(try browser.value(hurt) as? Bool == false, "\(address)")
             #expect(try browser.value("document.body.innerText.includes('\\u202e')") as? Bool == false, "\(address)")
         }

@@ -92,6 +92,8 @@ extension OCRCluster {
         #expect(try await cluster.submit([path], batch: "b").knownCount == 1)
         let found = try await cluster.search("document", limit: 1)
         #expect(found.hasMore && found.hits.map { $0.snippet.contains("[document]") } == [true])
+        let named = try await cluster.search(name: "Urkunde", variants: [["Urkunde", "document"]])
+        #expect(named.hits.map { !$0.isExact && $0.line != nil && $0.box?.count == 4 } == [true, true])
 
         struct Stop: Error {}
         await #expect(throws: Stop.self) { try await cluster.results(batch: "b") { _ in throw Stop() } }

@@ -61,7 +61,7 @@ import Testing
             let isKept: Bool = Set(again.words.map(\.text)).isSuperset(of: near.words.map(\.text))
             #expect(isKept || query.contains("~~"), "\(query)")
             #expect(!near.exact.utf8.contains(WordTokenizer.synonymMark), "\(query)")
-            _ = (NearQuery.loosened(query), near.nearMatches(in: "\u{2}" + query, limit: 3))
+            _ = (NearQuery.loosened(query), NearQuery.withStatedLimits(query), NearQuery(query, nameVariants: [query]))
         }
     }
 }

@@ -184,7 +184,7 @@ package final class TextIndex: @unchecked Sendable {
         var rows: [Row] = []
         switch contents {
         case .document(let record):
-            let line: [UInt8] = SegmentRecord(record: record.withoutLayout, epoch: 0, digest: nil).line
+            let line: [UInt8] = SegmentRecord(record: record.withoutOutputs, epoch: 0, digest: nil).line
             rows.append(Row(record: record, rank: [0], packedLine: SegmentMerge.pack(line)))
         case .segment(let bytes):
             let reader = try SegmentReader()
@@ -193,7 +193,7 @@ package final class TextIndex: @unchecked Sendable {
                 guard let rank = key.rank else { throw ExportError("the line of job \(key.job) is damaged") }
                 guard key.readingsEpoch == nil else { return }
                 var read = try SegmentRecord(line: line)
-                read.record = read.record.withoutLayout
+                read.record = read.record.withoutOutputs
                 rows.append(Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(read.line)))
             }
             try reader.finish()
@@ -231,7 +231,7 @@ package final class TextIndex: @unchecked Sendable {
                         """, key + [result.map { $0.filePageCount ?? $0.pages.count } ?? 0, result != nil, object])
                     guard let id else { continue }
                     try database.query("INSERT INTO texts VALUES (?, ?)", [id, row.packedLine]).run()
-                    try file.add(result?.pages.map(\.text) ?? [], id: id)
+                    if let result { try file.add(IndexedText(result), id: id) }
                 }
             }
         }
@@ -276,12 +276,15 @@ package final class TextIndex: @unchecked Sendable {
     /// `SearchConnection.search`, without the pages of a file's earlier versions.
     ///
     /// - Parameter batch: gives the jobs their keys in a cluster, which may have resumed the batch; nil keeps them.
-    package func search(_ query: String, limit: Int, timeout: Duration, as batch: BatchID?) async throws
+    package func search(_ query: String, nameVariants: [String]?, limit: Int, timeout: Duration, as batch: BatchID?)
+        async throws
         -> SearchResults
     {
         try await queue.run {
             _ = try self.file()
-            return try SearchConnection(self.path).search(query, limit: limit, timeout: timeout) {
+            return try SearchConnection(self.path).search(
+                query, nameVariants: nameVariants, limit: limit, timeout: timeout
+            ) {
                 ids throws(LedgerError) in
                 var texts: [SearchConnection.Text] = []
                 for id in ids {
@@ -298,8 +301,7 @@ package final class TextIndex: @unchecked Sendable {
                     var job = SearchedJob(
                         key: key?.description ?? record.job, source: record.source, batch: record.batch)
                     job.delivered = line.digest.map { .init(epoch: line.epoch, digest: $0) }
-                    let text = IndexedText(pages: result.pages.map(\.text), filePageCount: result.filePageCount)
-                    texts.append((id, job, record.page ?? 1, text))
+                    texts.append((id, job, record.page ?? 1, IndexedText(result)))
                 }
                 return texts
             }
@@ -318,11 +320,10 @@ package final class TextIndex: @unchecked Sendable {
 }
 
 extension ExportRecord {
-    /// Without its outputs and page models, which no search needs.
-    fileprivate var withoutLayout: ExportRecord {
+    /// Without its outputs, which no search needs.
+    fileprivate var withoutOutputs: ExportRecord {
         var record: ExportRecord = self
         record.result?.outputs = []
-        for index in 0..<(result?.pages.count ?? 0) { record.result?.pages[index].model = [] }
         return record
     }
 }

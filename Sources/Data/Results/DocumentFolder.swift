@@ -42,6 +42,8 @@ package final class DocumentFolder {
     private var joined: [UInt64: Bool] = [:]
     /// Whether an input of the current pass was not found, so that others may be missing only for a while too.
     private var lacksSources: Bool = false
+    /// Of the document whose rows came last.
+    private var models: (document: SourceReference, pages: FolderModels)?
     package private(set) var report = FolderReport()
 
     /// Opens the folder for this writer alone, and makes it where it is missing.
@@ -110,6 +112,7 @@ package final class DocumentFolder {
     /// Begins a pass; what one has left that broke off is forgotten.
     package func beginPass() {
         documents.drop()
+        models = nil
         (statuses, current, joined, lacksSources, report.conflicts) = ([:], [], [:], false, FolderReport.Sample())
     }
 
@@ -120,6 +123,8 @@ package final class DocumentFolder {
         let isMissing: Bool = [.sourceMissing, .sourceUnreadable, .objectMissing].contains(record.failure?.code)
         if isMissing { lacksSources = true }
         try documents.add(record, install)
+        if models?.document != record.document { models = (record.document, FolderModels()) }
+        models?.pages.add(record.result?.pages ?? [])
         guard statuses[source] == nil else { return }
         statuses[source] =
             record.outcome == .failed && record.failure?.code.isOfTheFile == true && !isMissing
@@ -192,7 +197,7 @@ package final class DocumentFolder {
             }
         }
         try save()
-        FolderTexts.removeHiddenTexts(in: path, except: origins.byDocument.values.lazy.map(\.source))
+        FolderTexts.removeHiddenFiles(in: path, except: origins.byDocument.values.lazy.map(\.source))
     }
 
     /// Removes a document, and the folders that this leaves empty. Returns false, and keeps it, if it was edited.
@@ -232,8 +237,9 @@ package final class DocumentFolder {
     /// Installs all finished documents of a source in the output folder.
     private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
         if finished.kind == .text {
+            try keepModels(of: finished)
             guard kinds.contains(.text) else { return try hide(finished) }
-            unlinkat(root, FolderTexts.hiddenText(of: finished.source), 0)
+            unlinkat(root, FolderTexts.hiddenFile(of: finished.source), 0)
         }
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
         if finished.pieces.isEmpty {
@@ -243,9 +249,26 @@ package final class DocumentFolder {
         for piece in finished.pieces { try install(piece, of: finished) }
     }
 
+    /// Keeps the page models of a source, unless the folder has the same already.
+    private func keepModels(of finished: SourceDocuments.Finished) throws(ExportError) {
+        let name: String = FolderTexts.hiddenFile(of: finished.source, in: FolderModels.hiddenFolder)
+        let whole: String = text(Array(name.utf8))
+        guard let bytes = models?.pages.bytes, !bytes.isEmpty, (try? Files.read(whole, upTo: bytes.count + 1)) != bytes
+        else { return }
+        let file: CInt = openat(finished.folder, "models", O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
+        guard file >= 0 else { throw .system("\(whole) cannot be written") }
+        defer { close(file) }
+        try OutputFile.writeAll(bytes, to: file, name: Array(whole.utf8))
+        let folder: CInt = try open([Array(FolderModels.hiddenFolder.utf8)])
+        guard
+            renameat(finished.folder, "models", folder, String(name.dropFirst(FolderModels.hiddenFolder.count + 1)))
+                == 0
+        else { throw .system("\(whole) cannot be written") }
+    }
+
     /// Keeps a text that nobody has asked for, so that the folder can be searched.
     private func hide(_ finished: SourceDocuments.Finished) throws(ExportError) {
-        let name: String = FolderTexts.hiddenText(of: finished.source)
+        let name: String = FolderTexts.hiddenFile(of: finished.source)
         guard let piece = finished.pieces.first, Self.digest(of: Array(name.utf8), in: root) != piece.digest.prefix
         else {
             return

@@ -15,6 +15,7 @@ package struct FolderTexts: Sendable {
         /// Changes whenever the file does.
         package let name: String
         fileprivate let path: [UInt8]
+        fileprivate let modelPath: String
 
         /// The document as the result of one job.
         package func record() throws(ExportError) -> ExportRecord {
@@ -22,12 +23,13 @@ package struct FolderTexts: Sendable {
             defer { file.release() }
             guard let bytes = try? file.read(upTo: Limits.segmentByteCount + 1), bytes.count <= Limits.segmentByteCount
             else { throw ExportError("it is unreadable or too large") }
-            let pages: [PageResult] = bytes.split(separator: 0x0C, omittingEmptySubsequences: false).map {
+            var pages: [PageResult] = bytes.split(separator: 0x0C, omittingEmptySubsequences: false).map {
                 PageResult(
                     text: String(decoding: $0, as: UTF8.self), confidence: nil, wordCount: 0, width: 0, height: 0,
                     dpi: 0,
                     rotationDegrees: 0, isBlank: false)
             }
+            FolderModels.restore(&pages, from: modelPath)
             let result = JobResult(
                 pages: pages, sourceSHA256: [], engine: "", models: "", profileDigest: "",
                 node: NodeID(Bits128(high: 0, low: 0)), milliseconds: 0)
@@ -42,19 +44,22 @@ package struct FolderTexts: Sendable {
     /// Why these may not be the texts of all sources.
     package private(set) var problem: String?
 
-    /// The path of a source's hidden text within the output folder.
-    static func hiddenText(of source: SourceReference) -> String {
-        "\(hiddenFolder)/.\(String(InventoryHash.of(source.bytes), radix: 16))"
+    /// The path of a source's hidden text, or of its page models, within the output folder.
+    static func hiddenFile(of source: SourceReference, in hidden: String = hiddenFolder) -> String {
+        "\(hidden)/.\(String(InventoryHash.of(source.bytes), radix: 16))"
     }
 
-    /// Removes the hidden texts of the sources that have no document any more.
-    static func removeHiddenTexts(in folder: [UInt8], except sources: some Sequence<SourceReference>) {
+    /// Removes the hidden files of the sources that have no document any more.
+    static func removeHiddenFiles(in folder: [UInt8], except sources: some Collection<SourceReference>) {
         let root = String(decoding: folder, as: UTF8.self)
-        guard FileStatus(folder + "/\(hiddenFolder)".utf8, followsLinks: false)?.isFolder == true,
-            let names = try? Files.names(in: "\(root)/\(hiddenFolder)")
-        else { return }
-        for path in Set(names.map { "\(hiddenFolder)/\($0)" }).subtracting(sources.map(hiddenText)) {
-            unlink("\(root)/\(path)")
+        for hidden in [hiddenFolder, FolderModels.hiddenFolder] {
+            guard FileStatus(folder + "/\(hidden)".utf8, followsLinks: false)?.isFolder == true,
+                let names = try? Files.names(in: "\(root)/\(hidden)")
+            else { continue }
+            for path in Set(names.map { "\(hidden)/\($0)" }).subtracting(sources.map { hiddenFile(of: $0, in: hidden) })
+            {
+                unlink("\(root)/\(path)")
+            }
         }
     }
 
@@ -73,7 +78,7 @@ package struct FolderTexts: Sendable {
         }
         let hasHidden: Bool = FileStatus("\(folder)/\(Self.hiddenFolder)") != nil
         for (source, document) in documents {
-            let hidden: [[UInt8]] = hasHidden ? [Array(Self.hiddenText(of: source).utf8)] : []
+            let hidden: [[UInt8]] = hasHidden ? [Array(Self.hiddenFile(of: source).utf8)] : []
             var status = stat()
             let file: [UInt8]? = (hidden + (Self.isText(document) ? [document] : [])).first {
                 CPath.with(root + $0) { stat($0, &status) } == 0 && status.st_mode & S_IFMT == S_IFREG
@@ -83,8 +88,13 @@ package struct FolderTexts: Sendable {
                 continue
             }
             // Every write and every rename sets the change time, and nobody can set it back.
-            let version: String = "\(status.st_size) bytes, \(status.st_ctim.tv_sec).\(status.st_ctim.tv_nsec)"
-            texts.append(Text(source: source, name: "the text of \(source.text) (\(version))", path: root + file))
+            var version: String = "\(status.st_size) bytes, \(status.st_ctim.tv_sec).\(status.st_ctim.tv_nsec)"
+            let models: String = "\(folder)/\(Self.hiddenFile(of: source, in: FolderModels.hiddenFolder))"
+            if stat(models, &status) == 0 { version += ", \(status.st_ctim.tv_sec).\(status.st_ctim.tv_nsec)" }
+            texts.append(
+                Text(
+                    source: source, name: "the text of \(source.text) (\(version))", path: root + file,
+                    modelPath: models))
         }
         // Equal ranks are ordered by arrival in the index.
         texts.sort { $1.source.bytes.lexicographicallyPrecedes($0.source.bytes) }

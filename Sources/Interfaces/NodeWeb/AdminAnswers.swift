@@ -248,7 +248,7 @@ struct AdminAnswers: Answers {
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer {
         try await Self.asking {
             let result: SearchResult = try await client.search(
-                question.query, in: question.batch, limit: question.limit)
+                question.query, nameVariants: question.isName ? [] : nil, in: question.batch, limit: question.limit)
             if let gap = result.gap, !question.isPartial { throw gap }
             var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
             answer.hasMore = result.hasMore
@@ -264,6 +264,7 @@ extension FoundPage {
         self.init(
             job: hit.job, source: hit.source, batch: hit.batch, page: max(1, hit.page ?? 1),
             pages: max(1, hit.pageCount ?? 1), snippet: SnippetPart.parts(of: hit.markedSnippet))
-        exact = hit.isExact
+        (exact, probability) = (hit.isExact, hit.roundedProbability)
+        (line, box, corners) = (hit.line, hit.box, hit.corners)
     }
 }

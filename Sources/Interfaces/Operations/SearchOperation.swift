@@ -7,17 +7,42 @@ import NodeServices
 import OCRClient
 import ResultDatabases
 import Results
+import SearchWords
 import SystemSupport
 
 extension OperationContext {
+    private static let variantFileByteLimit: Int = 16 << 20
+
+    /// The lines of a file of name variants that concern a query.
+    package static func nameVariants(in path: String, for query: String) async throws -> [String] {
+        let hint: String = "list names that stand for one another on one line, as in: Schwarz, Black, Czarny"
+        return try await BlockingQueue("name-variants").run {
+            guard let bytes = try? Files.read(path, upTo: variantFileByteLimit + 1),
+                bytes.count <= variantFileByteLimit,
+                let text = String(validating: bytes, as: UTF8.self)
+            else {
+                throw OperationError.badUsage(
+                    "\(path) is not a readable UTF-8 file of up to \(variantFileByteLimit >> 20) MiB", hint: hint)
+            }
+            let lines: [String] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map(
+                String.init)
+            if let number = NameVariants.firstFaultyLine(of: lines) {
+                throw OperationError.badUsage("line \(number) of \(path) has only one name", hint: hint)
+            }
+            return NameVariants.lines(lines, for: query)
+        }
+    }
+
     /// Searches what is stored at a location. The index is kept in the user's state folder, never at the location.
     ///
     /// - Parameters:
+    ///   - nameVariants: see `NearQuery`.
     ///   - text: nil for the output folders of all earlier runs.
     ///   - batch: nil for all batches of a sink.
     ///   - whileIndexing: gets the number of results that the search is waiting for.
     package func search(
-        _ query: String, from text: String?, batch: String?, limit: UInt32, whileIndexing: (UInt64) -> Void
+        _ query: String, nameVariants: [String]?, from text: String?, batch: String?, limit: UInt32,
+        whileIndexing: (UInt64) -> Void
     ) async throws -> SearchResult {
         var folder: String = RunDirectory.stateFolder(environment) + "/search"
         try? Files.makeFolder(folder, permissions: 0o700)
@@ -41,7 +66,7 @@ extension OperationContext {
         var locations: [any SinkStorage] =
             try tree?.locations.map { try SinkResults.storage(at: $0, context: self) } ?? []
         if let root, locations.isEmpty { locations = try await Self.batches(batch, in: root) }
-        let merge = try await SearchMerge(query, limit: limit) { question in
+        let merge = try await SearchMerge(query, nameVariants: nameVariants, limit: limit) { question in
             var parts: [SearchResults] = (tree?.problems ?? []).map {
                 SearchResults(
                     shortfall: .missedPages($0, hint: "make it readable, or search a folder that does not have it"))
@@ -52,7 +77,8 @@ extension OperationContext {
                         let gap: OperationError? =
                             question.isForSuggestions ? nil : try await update(index, storage, tree, whileIndexing)
                         var results: SearchResults = try await index.search(
-                            question.query, limit: question.limit, timeout: question.timeout, as: nil)
+                            question.query, nameVariants: question.nameVariants, limit: question.limit,
+                            timeout: question.timeout, as: nil)
                         results.shortfall = gap ?? results.shortfall
                         return results
                     }
@@ -65,10 +91,12 @@ extension OperationContext {
         (result.hasMore, result.warnings) = (merge.hasMore, merge.warnings)
         (result.gap, result.suggestions, result.suggestedQuery) = (merge.gap, merge.suggestions, merge.suggestedQuery)
         result.hits = merge.hits.map {
-            SearchHit(
+            var hit = SearchHit(
                 job: $0.origin.key, batch: $0.origin.batch, source: $0.origin.source, page: $0.page,
                 pageCount: $0.pageCount,
                 markedSnippet: $0.snippet, isExact: $0.distance == 0)
+            (hit.probability, hit.line, hit.box) = ($0.probability, $0.location?.line, $0.location?.box)
+            return hit
         }
         return result
     }

@@ -4,6 +4,7 @@ import ClusterModel
 import Ledger
 import Logging
 import NodeSupport
+import ResultDatabases
 import ServiceLifecycle
 import Wire
 
@@ -16,8 +17,7 @@ package struct LedgerIndexes: Sendable {
         search = try SearchIndex(reader: reader, node: facts.id) { body in
             (try? ResultCodec.decode(body, withOutputs: false)).flatMap { result in
                 // A stub's text is in a sink: it is unknown here, which is not the same as empty.
-                guard result.isWhole else { return nil }
-                return IndexedText(pages: result.pages.map(\.text), filePageCount: result.filePageCount)
+                result.isWhole ? IndexedText(result) : nil
             }
         }
         confidence = try ConfidenceIndex(reader: reader, facts: facts)

@@ -4,7 +4,7 @@
 // `candidateCount` matches are ranked, and older ones only if those give too few hits.
 //
 // A query with `~` is run once for each distance, exact matches first, until there are enough hits. So no number of near
-// matches can displace an exact one.
+// matches can displace an exact one, and no improbable ones a probable one.
 
 import ClusterModel
 import SQLite
@@ -40,10 +40,15 @@ package struct PageHit: Hashable, Sendable {
     package let pageCount: Int
     /// A few words around the first match, on one page; matches between U+0002 and U+0003.
     package let snippet: String
-    /// 0: it matches without any `~`; 1: with confusions; 2 and 3: with one and two edits of a word.
+    /// 0: it matches without any `~`; 1 to 3: less and less probably. Where no confidence is known, 1: with confusions;
+    /// 2 and 3: with one and two edits of a word.
     package var distance: Int = 0
     /// The first matches on the page that only a `~` has found, as they are written there.
     package var nearWords: [String] = []
+    /// An estimate that the page has the words, 0...1; nil from a node of release 0.4.
+    package var probability: Double?
+    /// Of its best match; nil without a page model.
+    package var location: WordLocation?
 
     package init(origin: SearchedJob, page: Int, pageCount: Int, snippet: String) {
         (self.origin, self.page, self.pageCount, self.snippet) = (origin, page, pageCount, snippet)
@@ -75,9 +80,10 @@ package struct SearchConnection {
     package typealias Reader = ([Int64]) throws(LedgerError) -> [Text]
 
     let connection: SQLConnection
+    private let extra: ExtraTokens = ExtraTokens()
 
     package init(_ path: String) throws(LedgerError) {
-        connection = try SearchFile.connect(path)
+        connection = try SearchFile.connect(path, adding: extra)
         try connection.execute(
             """
             PRAGMA cache_size = -16384; PRAGMA temp_store = MEMORY;
@@ -92,8 +98,9 @@ package struct SearchConnection {
     package static let longestSearch = Duration.seconds(10)
     /// Texts that are read at once.
     private static let readCount = 50
-    /// Of one page.
-    private static let nearWordCount: Int = 8
+
+    /// A matching page. `marked` is the text from the offset `start` on, with its matches marked.
+    private typealias Match = (page: Int, snippet: String, marked: String, start: Int)
 
     /// The hits of one search so far.
     private struct Collection {
@@ -102,6 +109,8 @@ package struct SearchConnection {
         var pages: [Int64: Set<Int>] = [:]
         /// Results of which every page is one: a more distant pattern need not read them again.
         var exhausted: Set<Int64> = []
+        /// How much longer near candidates may be examined that turn out to have no hit.
+        var spareTime: Duration
     }
 
     /// Pages whose text matches: the nearest matches first, then the jobs best first among the newest, and the
@@ -109,14 +118,15 @@ package struct SearchConnection {
     ///
     /// - Parameters:
     ///   - query: as a user types it, such as `fox~ AND "brown dog" -cat*`.
+    ///   - nameVariants: see `NearQuery`.
     ///   - scope: an SQL condition on the rows `d` of the table `documents`.
     ///   - timeout: for the index's part of the answer, and for the matches beyond the newest.
     ///
     /// Throws `invalid` when the index takes longer, or the query is refused.
     package func search(
-        _ query: String, scope: String = "1", limit: Int, timeout: Duration, read: Reader
+        _ query: String, nameVariants: [String]? = nil, scope: String = "1", limit: Int, timeout: Duration, read: Reader
     ) throws(LedgerError) -> SearchResults {
-        let near = NearQuery(query)
+        let near = NearQuery(query, nameVariants: nameVariants)
         if let refusal = near.refusal { throw LedgerError(.invalid, refusal) }
         var results = SearchResults()
         // Matches of other batches that are newer or older are not even read: in a large index they are most.
@@ -124,7 +134,7 @@ package struct SearchConnection {
         guard !near.text.isEmpty, let oldest = try connection.integer(ends + " LIMIT 1"),
             let newest = try connection.integer(ends + " DESC LIMIT 1")
         else { return results }
-        var (patterns, found) = (NearPatterns(near, connection), Collection())
+        var (patterns, found) = (NearPatterns(near, connection), Collection(spareTime: timeout))
         var (pattern, timeLeft): (String, Duration) = ("", timeout)
         let windowCount: Int = max(Self.candidateCount, limit)
         let timedOut = LedgerError(
@@ -139,10 +149,12 @@ package struct SearchConnection {
                 throw error.kind == .other && .now >= deadline ? timedOut : error
             }
         }
+        // The pages of a candidate are asked for the words that its targets have accepted.
+        let verified: String = near.pattern(synonyms: near.words.indices.map { [ExtraTokens.accepted($0)] })
         for distance in patterns.distances where found.hits.count < limit {
-            let last: String = pattern
-            pattern = try timed { () throws(LedgerError) in try patterns.pattern(distance: distance) }
-            guard pattern != last else { continue }
+            let stage = try timed { () throws(LedgerError) in try patterns.stage(distance: distance) }
+            guard stage.pattern != pattern || stage.targets.contains(where: \.dependsOnProbability) else { continue }
+            pattern = stage.pattern
             var seen: Set<Int64> = found.exhausted
             // The index knows jobs, not pages: a word behind NOT may be on another page than the others.
             for candidate in [pattern, QueryText.withoutExclusions(pattern)].compactMap(\.self) {
@@ -158,9 +170,13 @@ package struct SearchConnection {
                     }
                     end = window.count < windowCount ? nil : window.min().map { $0 - 1 }
                     let unseen: [Int64] = window.filter { seen.insert($0).inserted }
-                    try collect(pattern, unseen, limit, of: near, at: distance, read, into: &found)
+                    try collect(verified, unseen, limit, of: stage.targets, at: distance, read, into: &found)
                 }
             }
+        }
+        if found.spareTime < .zero {
+            results.shortfall = .missedPages(
+                "there was no time to examine all similar words", hint: "add words to the query")
         }
         (results.hits, results.gaps) = (Array(found.hits.prefix(limit)), patterns.gaps)
         return results
@@ -187,21 +203,28 @@ package struct SearchConnection {
 
     /// Adds the pages of the first candidates that still count, with what is shown of them.
     private func collect(
-        _ pattern: String, _ candidates: [Int64], _ limit: Int, of query: NearQuery, at distance: Int, _ read: Reader,
+        _ pattern: String, _ candidates: [Int64], _ limit: Int, of targets: [NearTarget], at distance: Int,
+        _ read: Reader,
         into found: inout Collection
     ) throws(LedgerError) {
         var rest: ArraySlice<Int64> = candidates[...]
-        while found.hits.count < limit, !rest.isEmpty {
+        while found.hits.count < limit, !rest.isEmpty, found.spareTime >= .zero {
             let rows = rest.prefix(min(Self.readCount, limit - found.hits.count))
             rest = rest.dropFirst(rows.count)
             for (id, job, firstPage, text) in try read(Array(rows)) {
-                for match in try Self.matches(connection, text.pages, pattern, marksPages: distance > 0)
-                where found.pages[id, default: []].insert(match.page).inserted {
+                let (start, paged) = (ContinuousClock.now, PagedText(pages: text.pages, layout: text.layout))
+                let words = TextMatches(paged, targets: targets)
+                let matches: [Match] = try matches(in: paged, words, pattern)
+                if matches.isEmpty, distance > 0 { found.spareTime -= .now - start }
+                for match in matches where found.pages[id, default: []].insert(match.page).inserted {
+                    let summary: TextMatches.Summary = words.summary(
+                        ofPage: match.page, marked: match.marked, from: match.start, snippet: match.snippet)
+                    let better: String? = match.snippet.utf8.contains(9) ? nil : summary.remarked
                     var hit = PageHit(
                         origin: job, page: firstPage + match.page, pageCount: text.filePageCount ?? text.pages.count,
-                        snippet: match.snippet)
-                    hit.distance = distance
-                    hit.nearWords = query.nearMatches(in: match.marked, limit: Self.nearWordCount)
+                        snippet: better.map { Self.wordsAroundMark($0[...]) } ?? match.snippet)
+                    (hit.distance, hit.nearWords) = (distance, summary.nearWords)
+                    (hit.probability, hit.location) = (summary.probability, summary.location)
                     found.hits.append(hit)
                 }
                 if found.pages[id]?.count == text.pages.count { found.exhausted.insert(id) }
@@ -211,16 +234,14 @@ package struct SearchConnection {
 
     /// Each page that matches, from 0, with its words around the match, or its matching rows. If only the pages together
     /// match, the one with most of the words.
-    ///
-    /// - Parameter marksPages: whether `marked` is wanted, the whole text with its matches marked; else it is empty.
-    private static func matches(
-        _ connection: SQLConnection, _ pages: [String], _ pattern: String, marksPages: Bool
-    ) throws(LedgerError) -> [(page: Int, snippet: String, marked: String)] {
+    private func matches(in text: PagedText, _ words: TextMatches, _ pattern: String) throws(LedgerError) -> [Match] {
+        let pages: [String] = text.pages
         // Undoing is cheaper than deleting.
         try connection.execute("BEGIN")
         defer { try? connection.execute("ROLLBACK") }
         let insert = try connection.prepare("INSERT INTO temp.hit(rowid, text) VALUES (?, ?)")
         for (index, page) in pages.enumerated() where !page.isEmpty {
+            words.addTokens(to: extra, from: text.starts[index])
             insert.bind(1, index)
             insert.bind(2, page)
             try insert.run()
@@ -228,22 +249,22 @@ package struct SearchConnection {
         let each = try connection.prepare(
             """
             SELECT rowid, replace(snippet(hit, 0, char(2), char(3), '…', ?), char(9), ' '),
-                CASE WHEN ? OR instr(text, char(9)) THEN highlight(hit, 0, char(2), char(3)) ELSE '' END
+                highlight(hit, 0, char(2), char(3))
             FROM temp.hit WHERE hit MATCH ? ORDER BY rowid
             """)
-        each.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
-        each.bind(2, marksPages ? 1 : 0)
-        each.bind(3, pattern)
-        var matches: [(page: Int, snippet: String, marked: String)] = []
+        each.bind(1, Script.isUnspaced(pages) ? Self.snippetCharacterCount : Self.snippetWordCount)
+        each.bind(2, pattern)
+        var matches: [Match] = []
         while try each.step() {
             let (page, marked): (Int, String) = (Int(each.integer(0)), each.text(2))
             let rows: String? = pages[page].utf8.contains(9) ? RowSnippet.rows(of: marked) : nil
-            matches.append((page, rows ?? each.text(1), marksPages ? marked : ""))
+            matches.append((page, rows ?? each.text(1), marked, text.starts[page]))
         }
         guard matches.isEmpty, pages.count > 1 else { return matches }
         // The words are on several pages: that with most of them is named.
+        words.addTokens(to: extra, from: 0)
         insert.bind(1, pages.count)
-        insert.bind(2, pages.joined(separator: "\u{0C}"))
+        insert.bind(2, text.joined)
         try insert.run()
         let all = try connection.prepare("SELECT highlight(hit, 0, char(2), char(3)) FROM temp.hit WHERE hit MATCH ?")
         all.bind(1, pattern)
@@ -253,7 +274,7 @@ package struct SearchConnection {
         let marked = whole.split(separator: "\u{0C}", omittingEmptySubsequences: false)
         let counts = marked.map { page in page.utf8.count { $0 == 2 } }
         guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return [] }
-        return [(page, RowSnippet.rows(of: marked[page]) ?? wordsAroundMark(marked[page]), marksPages ? whole : "")]
+        return [(page, RowSnippet.rows(of: marked[page]) ?? Self.wordsAroundMark(marked[page]), whole, 0)]
     }
 
     /// A piece of a text around its first marked word.

@@ -9,11 +9,12 @@ import SearchWords
 /// The writing connection of a file of the index.
 package final class SearchFile {
     /// How words are found in a text; `PRAGMA user_version`. A file of another version is of no use.
-    private static let version: Int64 = 5
+    private static let version: Int64 = 6
 
     package let connection: SQLConnection
     /// Words that `vocabulary` has.
     private let recent: RecentWords = RecentWords()
+    private let extra: ExtraTokens = ExtraTokens()
 
     /// Words without a result that are worth nothing to get rid of.
     private static let tolerableWasteCount = 10_000
@@ -36,7 +37,7 @@ package final class SearchFile {
     /// Throws `invalid` for a file that is of no use.
     private init(_ path: String, _ owner: Bits128, _ resultCount: Int?) throws(LedgerError) {
         try DataDirectory.makePrivateFile(path)
-        connection = try Self.connect(path, noting: recent)
+        connection = try Self.connect(path, noting: recent, adding: extra)
         try connection.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -8192;")
         if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
             try Self.fill(connection, owner)
@@ -58,9 +59,11 @@ package final class SearchFile {
     }
 
     /// A connection that knows the tokenizers.
-    static func connect(_ path: String, noting recent: RecentWords? = nil) throws(LedgerError) -> SQLConnection {
+    static func connect(_ path: String, noting recent: RecentWords? = nil, adding extra: ExtraTokens? = nil)
+        throws(LedgerError) -> SQLConnection
+    {
         let connection = try SQLConnection(path: path, subject: "the search index")
-        let code = WordTokenizer.register(on: connection.handle, noting: recent)
+        let code = WordTokenizer.register(on: connection.handle, noting: recent, adding: extra)
         guard code == SQLITE_OK else { throw .sqlite(code, connection.handle, while: "add a tokenizer") }
         return connection
     }
@@ -74,6 +77,7 @@ package final class SearchFile {
                 CREATE TABLE documents(id INTEGER PRIMARY KEY, batch INTEGER NOT NULL, range INTEGER NOT NULL) STRICT;
                 CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(WordTokenizer.name)');
                 -- Each word of `words` once. FTS5 has them too, but looks one up in every segment, which is far slower.
+                -- Uncertain words and alternatives are here behind `ExtraTokens.uncertainMark`.
                 CREATE TABLE vocabulary(word BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
                 PRAGMA user_version = \(version);
                 """)
@@ -106,10 +110,11 @@ package final class SearchFile {
     /// - Parameters:
     ///   - batch: its row in the ledger.
     ///   - key: decides the shard.
-    package func add(_ pages: [String], id: Int64, batch: Int64 = 0, key: JobKey? = nil) throws(LedgerError) {
-        guard pages.contains(where: { !$0.isEmpty }) else { return }
-        let text: String = pages.joined(separator: "\u{0C}")
-        try connection.query("INSERT INTO words(rowid, text) VALUES (?, ?)", [id, text]).run()
+    package func add(_ indexed: IndexedText, id: Int64, batch: Int64 = 0, key: JobKey? = nil) throws(LedgerError) {
+        guard indexed.pages.contains(where: { !$0.isEmpty }) else { return }
+        let text = PagedText(pages: indexed.pages, layout: indexed.layout)
+        text.addIndexTokens(to: extra)
+        try connection.query("INSERT INTO words(rowid, text) VALUES (?, ?)", [id, text.joined]).run()
         try addNewWords()
         try connection.query("INSERT INTO documents VALUES (?, ?, ?)", [id, batch, key.map(Self.range) ?? 0]).run()
     }

@@ -8,14 +8,17 @@
 
 import ClusterModel
 import SQLite
+import SearchWords
 import Synchronization
 
 /// What a result says to the index.
-package struct IndexedText: Hashable, Sendable {
+package struct IndexedText: Sendable {
     /// By page.
     package let pages: [String]
     /// Pages of the whole file where the result is of a part of it; nil where `pages` are all.
     package let filePageCount: Int?
+    /// Decodes the model of the page with an index; nil if it has none.
+    package var layout: @Sendable (Int) -> WordLayout? = { _ in nil }
 
     package init(pages: [String], filePageCount: Int? = nil) {
         self.pages = pages
@@ -91,8 +94,8 @@ package final class SearchIndex: Sendable {
         guard let end = results.last else { return 0 }
         try file.transaction { () throws(LedgerError) in
             for read in results {
-                try file.add(
-                    text(read.result.body)?.pages ?? [], id: read.id, batch: read.batchRow, key: read.record.key)
+                guard let indexed = text(read.result.body) else { continue }
+                try file.add(indexed, id: read.id, batch: read.batchRow, key: read.record.key)
             }
             try file.advance(to: end.id)
         }
@@ -123,7 +126,7 @@ package final class SearchIndex: Sendable {
     ///   - batch: nil for all batches but second passes.
     ///   - shards: only jobs of these; nil for all that are here.
     package func search(
-        _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil,
+        _ query: String, nameVariants: [String]? = nil, batch: BatchID?, limit: Int, shards: ShardSet? = nil,
         timeout: Duration = SearchConnection.longestSearch
     ) throws(LedgerError) -> SearchResults {
         let live: [Int64] = try reader.liveBatchRows(batch)
@@ -141,7 +144,8 @@ package final class SearchIndex: Sendable {
             try questions.connection.query(
                 "INSERT OR IGNORE INTO temp.undelivered SELECT value FROM json_each(?)", ["\(undelivered)"]
             ).run()
-            var results = try questions.search(query, scope: scope, limit: limit, timeout: timeout, read: texts)
+            var results = try questions.search(
+                query, nameVariants: nameVariants, scope: scope, limit: limit, timeout: timeout, read: texts)
             let unread = try questions.connection.prepare("SELECT id FROM unread")
             while try unread.step() {
                 guard let corrupt = try reader.result(from: unread.integer(0)), corrupt.id == unread.integer(0),

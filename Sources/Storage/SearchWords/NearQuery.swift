@@ -2,6 +2,7 @@
 //
 // Each `~` is moved behind its word and into quotes, where FTS5 takes it for punctuation. It is then replaced by the word's
 // near words, as synonyms for `WordTokenizer`. So it works wherever a word can stand: in phrases, in NEAR and behind NOT.
+// In a name search, each word that can be a name is treated as if it had a `~`.
 
 /// A query, and the words in it that ask for near matches.
 package struct NearQuery: Sendable {
@@ -14,6 +15,11 @@ package struct NearQuery: Sendable {
         package let editLimit: Int
         /// Whether it is in the right operand of a NOT.
         package let isExcluded: Bool
+        /// Whether the query states the limit, so that every word within it matches, however certain its reading is.
+        package let hasStatedLimit: Bool
+        /// Whether names with the same sounds match, and the folded variants that were listed for it.
+        let isName: Bool
+        let variants: [[UInt8]]
     }
 
     /// Words of at least so many letters may have two edits.
@@ -24,6 +30,8 @@ package struct NearQuery: Sendable {
     package static let letterLimit: Int = 64
     /// Suggestions for shorter words would be arbitrary.
     static let shortestLoosenedWord: Int = 3
+    /// A single letter is an initial.
+    private static let shortestName: Int = 2
 
     /// The query in the syntax of FTS5, with each `~` in quotes. Empty if it has no word, or is refused.
     package let text: String
@@ -37,28 +45,40 @@ package struct NearQuery: Sendable {
     /// The bytes of each `~` with its number, and the index of its word if it is applied.
     private var marks: [(range: Range<Int>, word: Int?)] = []
 
-    package init(_ query: String) {
+    /// - Parameter nameVariants: makes it a name search. Each is a line for `NameVariants`.
+    package init(_ query: String, nameVariants: [String]? = nil) {
         let parsed = QueryParser(query)
         (text, warnings, refusal) = (parsed.text, Set(parsed.warnings).sorted(), parsed.refusal)
         let bytes: [UInt8] = Array(text.utf8)
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {
-            guard let mark = word.mark else { continue }
             let typed = String(decoding: bytes[word.range], as: UTF8.self)
+            let isExcluded: Bool = excluded.contains { $0.overlaps(word.range) }
+            // Operators are outside the quotes.
+            let isName: Bool =
+                nameVariants != nil && !isExcluded && !word.isPrefix && word.letterCount >= Self.shortestName
+                && typed.contains(where: \.isLetter)
+                && !bytes[..<word.range.lowerBound].count { $0 == .quote }.isMultiple(of: 2)
+            guard let mark = word.mark ?? (isName ? NearMark(behind: word.range) : nil) else { continue }
             if let obstacle = obstacle(to: word) {
                 gaps.append("'\(typed.prefix(Self.letterLimit))' was matched exactly, because \(obstacle)")
                 marks.append((mark.range, nil))
                 continue
             }
-            let wanted: Int = mark.editCount ?? (word.letterCount < Self.longWordLetterCount ? 1 : 2)
+            let wanted: Int = mark.editCount ?? word.usualEditLimit
             if wanted > Self.greatestEditLimit {
                 gaps.append("'\(typed)' was matched within \(Self.greatestEditLimit) edits, the most that ~ allows")
+            }
+            let variants: [[UInt8]] = isName ? NameVariants.variants(of: word.forms, in: nameVariants ?? []) : []
+            if variants.count > NameVariants.limit {
+                gaps.append("only the first \(NameVariants.limit) variants of '\(typed)' were searched for")
             }
             marks.append((mark.range, words.count))
             words.append(
                 Word(
                     text: typed, forms: word.forms, editLimit: min(wanted, Self.greatestEditLimit),
-                    isExcluded: excluded.contains { $0.overlaps(word.range) }))
+                    isExcluded: isExcluded, hasStatedLimit: mark.editCount != nil, isName: isName,
+                    variants: Array(variants.prefix(NameVariants.limit))))
         }
     }
 
@@ -78,34 +98,6 @@ package struct NearQuery: Sendable {
             bytes.replaceSubrange(range, with: WordTokenizer.synonyms(others))
         }
         return String(decoding: bytes, as: UTF8.self)
-    }
-
-    /// The first different matches in a text that were found only because of a `~`, each on one line.
-    ///
-    /// - Parameter marked: has U+0002 and U+0003 around each match.
-    package func nearMatches(in marked: String, limit: Int) -> [String] {
-        guard !marked.isEmpty else { return [] }
-        var seen = Set(QueryWord.all(in: Array(text.utf8)).flatMap(\.forms))
-        var near: [NearWord] = words.flatMap { word in word.forms.map { NearWord($0, editLimit: word.editLimit) } }
-        var matches: [String] = []
-        for piece in Array(marked.utf8).split(separator: 2, omittingEmptySubsequences: false).dropFirst()
-        where matches.count < limit {
-            let match: [UInt8] = Array(piece.prefix { $0 != 3 })
-            let isNew: Bool = QueryWord.all(in: match).contains { word in
-                defer { seen.formUnion(word.forms) }
-                return seen.isDisjoint(with: word.forms)
-                    && word.forms.contains { form in near.indices.contains { near[$0].matches(form) } }
-            }
-            guard isNew else { continue }
-            // A word that a line end parts is given whole, so that it can be searched for.
-            var whole: [UInt8] = match
-            for word in QueryWord.all(in: match).reversed() where match[word.range].contains(UInt8(ascii: "\n")) {
-                whole.replaceSubrange(word.range, with: word.forms.first ?? [])
-            }
-            matches.append(
-                whole.split { $0 <= .space }.map { String(decoding: $0, as: UTF8.self) }.joined(separator: " "))
-        }
-        return matches
     }
 
     /// A query with a `~` behind each word that may have been misread; nil if it has no further such word.
@@ -133,6 +125,18 @@ package struct NearQuery: Sendable {
         return kept.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
+    /// A query in which each `~` states its edit limit; nil if they all do.
+    package static func withStatedLimits(_ query: String) -> String? {
+        var bytes: [UInt8] = Array(query.utf8)
+        for word in QueryWord.all(in: bytes).reversed() {
+            guard let mark = word.mark, mark.editCount == nil, !bytes[mark.range.lowerBound - 1].isDigit else {
+                continue
+            }
+            bytes.insert(contentsOf: String(word.usualEditLimit).utf8, at: mark.range.upperBound)
+        }
+        return bytes.count == query.utf8.count ? nil : String(decoding: bytes, as: UTF8.self)
+    }
+
     private func obstacle(to word: QueryWord) -> String? {
         if word.forms.isEmpty { return "~ does not apply to scripts without spaces" }
         if word.isPrefix { return "~ does not apply to a prefix" }
@@ -145,6 +149,9 @@ package struct NearQuery: Sendable {
 struct NearMark {
     let range: Range<Int>
     let editCount: Int?
+
+    /// The one that a name search implies.
+    init(behind word: Range<Int>) { (range, editCount) = (word.upperBound..<word.upperBound, nil) }
 
     init?(at index: Int, in bytes: [UInt8]) {
         guard index > 0, bytes[index] == .tilde else { return nil }
@@ -164,6 +171,7 @@ struct QueryWord {
     var isPrefix: Bool = false
 
     var letterCount: Int { forms.first?.count { $0 & 0xC0 != 0x80 } ?? 0 }
+    var usualEditLimit: Int { letterCount < NearQuery.longWordLetterCount ? 1 : 2 }
 
     private struct Collector: WordTaker {
         var words: [QueryWord] = []

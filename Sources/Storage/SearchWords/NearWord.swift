@@ -81,7 +81,7 @@ package struct NearWord {
         return found
     }
 
-    private static func letters(of word: [UInt8]) -> [UInt32] {
+    static func letters(of word: [UInt8]) -> [UInt32] {
         String(decoding: word, as: UTF8.self).unicodeScalars.map(\.value)
     }
 

@@ -20,8 +20,12 @@ package enum WordTokenizer {
 
     /// Makes the tokenizer known to a connection. Returns SQLite's code.
     ///
-    /// - Parameter recent: is told the words of each text that the connection indexes. Scripts without spaces have none.
-    package static func register(on connection: OpaquePointer, noting recent: RecentWords? = nil) -> Int32 {
+    /// - Parameters:
+    ///   - recent: is told the words of each text that the connection indexes. Scripts without spaces have none.
+    ///   - extra: is asked about each of those words.
+    package static func register(
+        on connection: OpaquePointer, noting recent: RecentWords? = nil, adding extra: ExtraTokens? = nil
+    ) -> Int32 {
         let (interface, code) = FullTextInterface.of(connection)
         guard code == SQLITE_OK, let interface, let create = interface.pointee.xCreateTokenizer else {
             return code == SQLITE_OK ? SQLITE_ERROR : code
@@ -33,10 +37,10 @@ package enum WordTokenizer {
             }, xDelete: { _ in },
             xTokenize: { state, context, flags, text, count, taker in
                 guard let state, let taker else { return SQLITE_MISUSE }
-                let recent = Unmanaged<TokenizerState>.fromOpaque(UnsafeRawPointer(state)).takeUnretainedValue().recent
+                let own = Unmanaged<TokenizerState>.fromOpaque(UnsafeRawPointer(state)).takeUnretainedValue()
                 var tokens = WordTokens(
                     output: TokenOutput(context, taker), isQuestion: flags & FTS5_TOKENIZE_QUERY != 0,
-                    recent: flags == FTS5_TOKENIZE_DOCUMENT ? recent : nil)
+                    state: flags == FTS5_TOKENIZE_DOCUMENT ? own : nil)
                 UnsafeRawBufferPointer(start: text, count: text == nil ? 0 : Int(count))
                     .withMemoryRebound(to: UInt8.self) {
                         if tokens.isQuestion { tokens.read(question: $0) } else { WordReader.read($0, &tokens) }
@@ -44,7 +48,7 @@ package enum WordTokenizer {
                 tokens.endCharacters()
                 return tokens.output.code
             })
-        let state = Unmanaged.passRetained(TokenizerState(recent: recent))
+        let state = Unmanaged.passRetained(TokenizerState(recent: recent, extra: extra))
         let status = create(interface, name, state.toOpaque(), &tokenizer) { state in
             if let state { Unmanaged<TokenizerState>.fromOpaque(state).release() }
         }
@@ -56,30 +60,35 @@ package enum WordTokenizer {
 /// Belongs to a connection.
 private final class TokenizerState {
     let recent: RecentWords?
+    let extra: ExtraTokens?
 
-    init(recent: RecentWords?) { self.recent = recent }
+    init(recent: RecentWords?, extra: ExtraTokens?) { (self.recent, self.extra) = (recent, extra) }
 }
 
 private struct WordTokens: WordTaker {
     var output: TokenOutput
     /// A question has fewer tokens than a text, so that it finds nothing beside what it asks for.
     let isQuestion: Bool
-    private let recent: RecentWords?
+    private let state: TokenizerState?
     /// The last character of a script without spaces: its pair with the next one is not known yet.
     private var character: [UInt8] = []
     private var range = 0..<0
 
-    init(output: TokenOutput, isQuestion: Bool, recent: RecentWords?) {
+    init(output: TokenOutput, isQuestion: Bool, state: TokenizerState?) {
         self.output = output
         self.isQuestion = isQuestion
-        self.recent = recent
+        self.state = state
     }
 
     mutating func take(_ word: FoundWord) {
         endCharacters()
         word.forEachForm(withParts: !isQuestion) { form, isFirst in
             output.send(form, word.range, isColocated: !isFirst)
-            recent?.note(form)
+            state?.recent?.note(form)
+        }
+        for token in state?.extra?.source?(word) ?? [] {
+            output.send(token[...], word.range, isColocated: true)
+            if token.first == ExtraTokens.uncertainMark { token.dropLast().withUnsafeBytes { state?.recent?.note($0) } }
         }
     }
 

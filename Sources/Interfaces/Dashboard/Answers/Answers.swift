@@ -64,6 +64,8 @@ package struct SearchQuestion: Hashable, Sendable {
     package let limit: Int
     /// Whether an answer that may lack pages is better than an error.
     package let isPartial: Bool
+    /// Whether the words are names.
+    package var isName: Bool = false
 }
 
 package struct ReviewQuestion: Hashable, Sendable {

@@ -136,6 +136,12 @@ package struct FoundPage: Encodable, Hashable, Sendable {
     package var snippet: [SnippetPart]
     /// False if the page matches only because of a `~`.
     package var exact: Bool = true
+    /// As in the HTTP API.
+    @Known package var probability: Double?
+    @Known package var line: Int?
+    @Known package var box: [Int]?
+    /// The top left, top right and bottom left corners of that box in the picture, as shares of its width and height.
+    package var corners: [Float] = []
 
     package init(job: String, source: String, batch: String, page: Int, pages: Int, snippet: [SnippetPart]) {
         self.job = job

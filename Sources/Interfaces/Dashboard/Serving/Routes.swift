@@ -75,6 +75,9 @@ struct Routes: Sendable {
             batch, limit, .optional("below", .decimal(0...100)), .optional("offset", .integer(Self.offsets)),
             .optional("accuracy", .decimal(0...100)),
         ]
+        let search: [Schema.Field] = [
+            .required("q", .text()), batch, limit, .optional("partial", .flag), .optional("name", .flag),
+        ]
         return [
             Self.get(Self.metricsPath) { _ in
                 var metrics = Exposition(try await answers.metrics())
@@ -98,10 +101,11 @@ struct Routes: Sendable {
                     offset: call.integer("offset") ?? 0, limit: call.integer("limit") ?? Self.usualLimit)
                 return try Self.json(await answers.review(question))
             },
-            Self.get("/api/search", [.required("q", .text()), batch, limit, .optional("partial", .flag)]) { call in
+            Self.get("/api/search", search) { call in
                 let question = SearchQuestion(
                     query: call.text("q") ?? "", batch: call.text("batch"),
-                    limit: call.integer("limit") ?? Self.usualLimit, isPartial: call.flag("partial"))
+                    limit: call.integer("limit") ?? Self.usualLimit, isPartial: call.flag("partial"),
+                    isName: call.flag("name"))
                 return try Self.json(await answers.search(question))
             },
             Self.get("/api/page", page) { try Self.json(await answers.page(Self.page(of: $0))) },

@@ -8,6 +8,8 @@ import { ask } from "./ask.js";
 const MOST = 500;
 /** The list through which a page leads on, in this tab. */
 const LIST = "places";
+/** The most pixels that a match takes in its strip. */
+const [MATCH_WIDTH, MATCH_HEIGHT] = [220, 24];
 
 /** @typedef {{job: string, page: number | null, word?: string}} Place */
 
@@ -36,6 +38,29 @@ export const thumbnail = ({ job, page }) => h("span.thumbnail", {}, h("img", {
 }));
 
 /**
+ * The part of a scan around a match, upright, with the match outlined.
+ * @param {Place & {corners: number[]}} hit
+ */
+function strip({ job, page, corners }) {
+  const outline = h("span.hit", { hidden: true });
+  /** @param {{target: HTMLImageElement}} event */
+  const onload = ({ target: image }) => {
+    // A browser swaps the sides of a picture that has an orientation tag, unless its style says otherwise.
+    const [x, y, rightX, rightY, bottomX, bottomY] = corners.map((share, index) => share * (index % 2 ? image.offsetHeight : image.offsetWidth));
+    const [width, height] = [Math.hypot(rightX - x, rightY - y), Math.hypot(bottomX - x, bottomY - y)];
+    const scale = Math.min(MATCH_WIDTH / width, MATCH_HEIGHT / height);
+    const [middleX, middleY] = [(rightX + bottomX) / 2, (rightY + bottomY) / 2];
+    image.style.transform = `scale(${scale}) rotate(${-Math.atan2(rightY - y, rightX - x)}rad) translate(${-middleX}px, ${-middleY}px)`;
+    Object.assign(outline.style, { width: `${width * scale}px`, height: `${height * scale}px` });
+    outline.hidden = false;
+  };
+  return h("span.strip", {}, h("img", {
+    loading: "lazy", decoding: "async", src: address("./api/picture", { job, page }), alt: "", onload,
+    onerror: (/** @type {any} */ event) => event.target.replaceWith(h("span", { "aria-hidden": "true" }, "no image")),
+  }), outline);
+}
+
+/**
  * The words around a match, or the matching rows of a table, which alone have tabs.
  * @param {{text: string, is_match: boolean}[]} parts
  */
@@ -62,8 +87,9 @@ export async function search(main, questions) {
   document.title = `${printable(q)} · search`;
   show(main, h("p.quiet", {}, "Searching…"));
   const batch = questions.get("batch");
+  const isName = questions.get("name") === "true" || null;
   const limit = Number(questions.get("limit") ?? 100);
-  const answer = await ask("search", { q, batch, limit, partial: "true" });
+  const answer = await ask("search", { q, batch, limit, partial: "true", name: isName });
   const { hits, has_more: isCut, incomplete_reason: doubt, suggestions } = answer;
   const near = hits.filter((/** @type {any} */ hit) => !hit.exact).length;
   const link = (/** @type {string} */ query, /** @type {string} */ label) => h("a", { href: address("./search", { q: query, batch }) }, name(label));
@@ -77,12 +103,14 @@ export async function search(main, questions) {
       suggestions.map((/** @type {string} */ word, /** @type {number} */ index) => [index > 0 && ", ", link(`"${word.replaceAll("\"", " ")}"`, word)]),
       "? To find all near matches, search for ", link(answer.suggested_query, answer.suggested_query), "."),
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
-      h("a", { href: address("./page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(sourceName(hit.source))),
+      h("a", { href: address("./page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, hit.corners.length === 6 ? strip(hit) : thumbnail(hit),
+        name(sourceName(hit.source))),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
-      !hit.exact && h("span.quiet.near", {}, " · near match"),
+      hit.line !== null && h("span.quiet", {}, ` · line ${hit.line}`),
+      !hit.exact && h("span.quiet.near", {}, " · near match", hit.probability !== null && `, ${count(100 * hit.probability)} %`),
       snippet(hit.snippet)))),
-    isCut && h("p", {}, limit < MOST ? h("a", { href: address("./search", { q, batch, limit: MOST }) }, "Show more")
+    isCut && h("p", {}, limit < MOST ? h("a", { href: address("./search", { q, batch, limit: MOST, name: isName }) }, "Show more")
       : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
-    h("p.quiet", {}, "This searches the text. Add ~ after a word to allow for OCR errors. ",
+    h("p.quiet", {}, "This searches the text. Add ~ after a word to allow for OCR errors, or tick Name for other spellings too. ",
       h("a", { href: address("./files", { q, batch }) }, "Search file names instead"))));
 }

@@ -31,7 +31,10 @@ for (const link of document.querySelectorAll("nav a")) {
   if (link.getAttribute("href") === here) link.setAttribute("aria-current", "page");
 }
 const field = /** @type {HTMLInputElement} */ (document.querySelector("input[type=search]"));
-if (here === "./search") field.value = questions.get("q") ?? "";
+if (here === "./search") {
+  field.value = questions.get("q") ?? "";
+  /** @type {HTMLInputElement} */ (document.querySelector("[role=search] [name=name]")).checked = questions.get("name") === "true";
+}
 document.addEventListener("keydown", (event) => {
   if (event.key === "/" && !(event.target instanceof HTMLInputElement)) {
     event.preventDefault();

@@ -108,9 +108,11 @@ extension API {
                 "too-many-hits", "search returns the best \(NodeAnswers.searchHitCeiling) pages",
                 hint: "narrow the query")
         }
+        let variants: [String]? =
+            call.text("variants").map { $0.split(separator: ";").map(String.init) } ?? (call.flag("name") ? [] : nil)
         func best(_ count: Int) async throws -> SearchResult {
             let result: SearchResult = try await admin.search(
-                call.text("q") ?? "", in: call.text("batch"), limit: count)
+                call.text("q") ?? "", nameVariants: variants, in: call.text("batch"), limit: count)
             try call.accept(result.gap)
             return result
         }
@@ -118,12 +120,12 @@ extension API {
         let earlier = Set(offset == 0 ? [] : try await best(offset).hits.map { "\($0.job) \($0.page ?? 1)" })
         let result: SearchResult = try await best(end)
         let items: [JSONValue] = result.hits.filter { !earlier.contains("\($0.job) \($0.page ?? 1)") }.map { hit in
-            .object([
-                ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(hit.source)),
-                ("page", JSONValue(hit.page)),
-                ("snippet", .text(hit.snippet)),
-                ("exact", .bool(hit.isExact)),
-            ])
+            .object(
+                [
+                    ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(hit.source)),
+                    ("page", JSONValue(hit.page)),
+                    ("snippet", .text(hit.snippet)),
+                ] + hit.matchFields)
         }
         return paging.response(
             items, next: result.hasMore ? [UInt8(end >> 8), UInt8(end & 0xFF)] : nil,

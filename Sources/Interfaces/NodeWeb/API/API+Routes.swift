@@ -114,6 +114,11 @@ extension API {
                     .required(
                         "q", .text(1...1_000),
                         "Words, \"phrases\", prefix*, AND, OR and NOT. name~ also finds the name with OCR errors."),
+                    .optional(
+                        "name", .flag, "The words are names: also find their misreadings and names that sound alike."),
+                    .optional(
+                        "variants", .text(1...4_000),
+                        "Groups of names that stand for one another, as in Schwarz,Black;Weiss,White. Implies name."),
                     .optional("batch", Parameter.batchName, "The default is all batches."), Parameter.partial,
                 ] + Parameter.paging, reply: .json(.hits), handle: { try await search($0) }),
         ]

@@ -114,7 +114,10 @@ extension Schema {
             .required(
                 "snippet", .text(),
                 "Matches are in square brackets. In a table, whole rows with tabs between their cells."),
-            .required("exact", .flag, "False if the page matches only because of a ~."),
+            .required("exact", .flag, "False if the page matches only because of a ~ or of name."),
+            .required("probability", .nullable(.number), "An estimate that the page has the words, from 0 to 1."),
+            .required("line", .nullable(.integer()), "Of the best match. Null for a result of a release up to 0.4."),
+            .required("box", .nullable(.array(.integer(), 4...4)), "Its x0, y0, x1, y1, as in the output words."),
         ]))
 
     private static let word: Schema = .named(

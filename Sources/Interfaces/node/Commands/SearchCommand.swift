@@ -23,6 +23,15 @@ package struct SearchCommand: AsyncParsableCommand {
             "Search terms; supports AND, OR, NOT, -word, \"a phrase\", prefix* and name~.", valueName: "query"))
     package var query: [String]
 
+    @Flag(help: "Treat the words as names: also find their misreadings and the names that sound alike.")
+    package var name: Bool = false
+
+    @Option(
+        help: ArgumentHelp(
+            "A file with further variants of names, one group on each line: Schwarz, Black. Implies --name.",
+            valueName: "file"))
+    package var variants: String?
+
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
     package var batch: String?
 
@@ -72,13 +81,17 @@ package struct SearchCommand: AsyncParsableCommand {
     private func search(_ text: String) async throws -> SearchResult {
         let progress = IndexProgress()
         let context: OperationContext = client.context()
+        var listed: [String]? = name ? [] : nil
+        if let variants { listed = try await OperationContext.nameVariants(in: variants, for: text) }
         do {
             guard from != nil || batch == nil && client.dataDir == nil && context.hasOnlyRuns else {
-                return try await context.withNode { admin in
-                    try await admin.search(text, in: batch, limit: Int(limit)) { progress.show(missing: $0) }
+                return try await context.withNode { [listed] admin in
+                    try await admin.search(text, nameVariants: listed, in: batch, limit: Int(limit)) {
+                        progress.show(missing: $0)
+                    }
                 }
             }
-            return try await context.search(text, from: from, batch: batch, limit: limit) {
+            return try await context.search(text, nameVariants: listed, from: from, batch: batch, limit: limit) {
                 progress.show(missing: $0)
             }
         } catch {
@@ -118,13 +131,13 @@ package struct SearchCommand: AsyncParsableCommand {
     }
 
     private func document(_ hit: SearchHit) -> JSONValue {
-        .object([
-            ("job", hit.job.isEmpty ? .null : .text(hit.job)), ("source", .text(hit.source)),
-            ("batch", hit.job.isEmpty ? .null : .text(hit.batch)),
-            ("page", JSONValue(hit.page)), ("pages", JSONValue(hit.pageCount)),
-            ("snippet", .text(marked(hit.markedSnippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
-            ("exact", .bool(hit.isExact)),
-        ])
+        .object(
+            [
+                ("job", hit.job.isEmpty ? .null : .text(hit.job)), ("source", .text(hit.source)),
+                ("batch", hit.job.isEmpty ? .null : .text(hit.batch)),
+                ("page", JSONValue(hit.page)), ("pages", JSONValue(hit.pageCount)),
+                ("snippet", .text(marked(hit.markedSnippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
+            ] + hit.matchFields)
     }
 }
 

@@ -4204,6 +4204,12 @@ package nonisolated struct Ocr_V1_SearchRequest: Sendable {
   /// End with a `summary`.
   package var wantsSummary: Bool = false
 
+  /// The words are names: also find those with the same sounds, and their misreadings.
+  package var names: Bool = false
+
+  /// For `names`. Each has names that stand for one another, separated by commas.
+  package var variants: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4211,79 +4217,123 @@ package nonisolated struct Ocr_V1_SearchRequest: Sendable {
   fileprivate var _batch: String? = nil
 }
 
-package nonisolated struct Ocr_V1_SearchHit: Sendable {
+package nonisolated struct Ocr_V1_SearchHit: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var job: String = String()
+  package var job: String {
+    get {_storage._job}
+    set {_uniqueStorage()._job = newValue}
+  }
 
-  package var source: Data = Data()
+  package var source: Data {
+    get {_storage._source}
+    set {_uniqueStorage()._source = newValue}
+  }
 
-  package var batch: String = String()
+  package var batch: String {
+    get {_storage._batch}
+    set {_uniqueStorage()._batch = newValue}
+  }
 
   /// The page that matches, from 1, and how many the file has.
   package var page: UInt32 {
-    get {_page ?? 0}
-    set {_page = newValue}
+    get {_storage._page ?? 0}
+    set {_uniqueStorage()._page = newValue}
   }
   /// Returns true if `page` has been explicitly set.
-  package var hasPage: Bool {self._page != nil}
+  package var hasPage: Bool {_storage._page != nil}
   /// Clears the value of `page`. Subsequent reads from it will return its default value.
-  package mutating func clearPage() {self._page = nil}
+  package mutating func clearPage() {_uniqueStorage()._page = nil}
 
   /// The matching words are between U+0002 and U+0003.
-  package var snippet: String = String()
+  package var snippet: String {
+    get {_storage._snippet}
+    set {_uniqueStorage()._snippet = newValue}
+  }
 
   package var pages: UInt32 {
-    get {_pages ?? 0}
-    set {_pages = newValue}
+    get {_storage._pages ?? 0}
+    set {_uniqueStorage()._pages = newValue}
   }
   /// Returns true if `pages` has been explicitly set.
-  package var hasPages: Bool {self._pages != nil}
+  package var hasPages: Bool {_storage._pages != nil}
   /// Clears the value of `pages`. Subsequent reads from it will return its default value.
-  package mutating func clearPages() {self._pages = nil}
+  package mutating func clearPages() {_uniqueStorage()._pages = nil}
 
   /// No hit, and nothing else is set: the answer waits for about so many results that are not in the index yet.
   package var indexing: UInt64 {
-    get {_indexing ?? 0}
-    set {_indexing = newValue}
+    get {_storage._indexing ?? 0}
+    set {_uniqueStorage()._indexing = newValue}
   }
   /// Returns true if `indexing` has been explicitly set.
-  package var hasIndexing: Bool {self._indexing != nil}
+  package var hasIndexing: Bool {_storage._indexing != nil}
   /// Clears the value of `indexing`. Subsequent reads from it will return its default value.
-  package mutating func clearIndexing() {self._indexing = nil}
+  package mutating func clearIndexing() {_uniqueStorage()._indexing = nil}
 
   /// Between nodes: the job's other matching pages are hits too. A node of 0.4 needs it.
-  package var everyPage: Bool = false
+  package var everyPage: Bool {
+    get {_storage._everyPage}
+    set {_uniqueStorage()._everyPage = newValue}
+  }
 
   /// On the last hit: more pages match than the limit allows.
-  package var more: Bool = false
+  package var more: Bool {
+    get {_storage._more}
+    set {_uniqueStorage()._more = newValue}
+  }
 
-  /// 0: the page matches without any `~`; 1: with confusions; 2 and 3: with one and two edits of a word.
-  package var distance: UInt32 = 0
+  /// 0: the page matches without any `~`; 1 to 3: less and less probably.
+  package var distance: UInt32 {
+    get {_storage._distance}
+    set {_uniqueStorage()._distance = newValue}
+  }
 
   /// The first matches on the page that only a `~` has found.
-  package var nearWords: [String] = []
+  package var nearWords: [String] {
+    get {_storage._nearWords}
+    set {_uniqueStorage()._nearWords = newValue}
+  }
 
   /// No hit, and nothing else is set. Comes last, and only if the request asks for it.
   package var summary: Ocr_V1_SearchSummary {
-    get {_summary ?? Ocr_V1_SearchSummary()}
-    set {_summary = newValue}
+    get {_storage._summary ?? Ocr_V1_SearchSummary()}
+    set {_uniqueStorage()._summary = newValue}
   }
   /// Returns true if `summary` has been explicitly set.
-  package var hasSummary: Bool {self._summary != nil}
+  package var hasSummary: Bool {_storage._summary != nil}
   /// Clears the value of `summary`. Subsequent reads from it will return its default value.
-  package mutating func clearSummary() {self._summary = nil}
+  package mutating func clearSummary() {_uniqueStorage()._summary = nil}
+
+  /// An estimate that the page has the words, up to 1; 0 if there is none.
+  package var probability: Double {
+    get {_storage._probability}
+    set {_uniqueStorage()._probability = newValue}
+  }
+
+  /// Of the best match, as in the output `words`; 0 and empty without a page model.
+  package var line: UInt32 {
+    get {_storage._line}
+    set {_uniqueStorage()._line = newValue}
+  }
+
+  package var box: [UInt32] {
+    get {_storage._box}
+    set {_uniqueStorage()._box = newValue}
+  }
+
+  /// Its top left, top right and bottom left corners in the dashboard's picture, as shares of the width and the height.
+  package var corners: [Float] {
+    get {_storage._corners}
+    set {_uniqueStorage()._corners = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _page: UInt32? = nil
-  fileprivate var _pages: UInt32? = nil
-  fileprivate var _indexing: UInt64? = nil
-  fileprivate var _summary: Ocr_V1_SearchSummary? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_SearchSummary: Sendable {
@@ -4305,6 +4355,9 @@ package nonisolated struct Ocr_V1_SearchSummary: Sendable {
   package var hasSuggestedQuery: Bool {self._suggestedQuery != nil}
   /// Clears the value of `suggestedQuery`. Subsequent reads from it will return its default value.
   package mutating func clearSuggestedQuery() {self._suggestedQuery = nil}
+
+  /// The request's `names` was understood. A node of 0.4 ignores it.
+  package var names: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -10743,7 +10796,7 @@ nonisolated extension Ocr_V1_ExportSummary: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}limit\0\u{3}wants_summary\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}limit\0\u{3}wants_summary\0\u{1}names\0\u{1}variants\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10755,6 +10808,8 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.wantsSummary) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.names) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.variants) }()
       default: break
       }
     }
@@ -10777,6 +10832,12 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
     if self.wantsSummary != false {
       try visitor.visitSingularBoolField(value: self.wantsSummary, fieldNumber: 4)
     }
+    if self.names != false {
+      try visitor.visitSingularBoolField(value: self.names, fieldNumber: 5)
+    }
+    if !self.variants.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.variants, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10785,6 +10846,8 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._batch != rhs._batch {return false}
     if lhs.limit != rhs.limit {return false}
     if lhs.wantsSummary != rhs.wantsSummary {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs.variants != rhs.variants {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10792,88 +10855,174 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchHit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0\u{3}every_page\0\u{1}more\0\u{1}distance\0\u{3}near_words\0\u{1}summary\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0\u{3}every_page\0\u{1}more\0\u{1}distance\0\u{3}near_words\0\u{1}summary\0\u{1}probability\0\u{1}line\0\u{1}box\0\u{1}corners\0")
+
+  fileprivate class _StorageClass {
+    var _job: String = String()
+    var _source: Data = Data()
+    var _batch: String = String()
+    var _page: UInt32? = nil
+    var _snippet: String = String()
+    var _pages: UInt32? = nil
+    var _indexing: UInt64? = nil
+    var _everyPage: Bool = false
+    var _more: Bool = false
+    var _distance: UInt32 = 0
+    var _nearWords: [String] = []
+    var _summary: Ocr_V1_SearchSummary? = nil
+    var _probability: Double = 0
+    var _line: UInt32 = 0
+    var _box: [UInt32] = []
+    var _corners: [Float] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _job = source._job
+      _source = source._source
+      _batch = source._batch
+      _page = source._page
+      _snippet = source._snippet
+      _pages = source._pages
+      _indexing = source._indexing
+      _everyPage = source._everyPage
+      _more = source._more
+      _distance = source._distance
+      _nearWords = source._nearWords
+      _summary = source._summary
+      _probability = source._probability
+      _line = source._line
+      _box = source._box
+      _corners = source._corners
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.source) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.batch) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._page) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.snippet) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self._pages) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self._indexing) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.everyPage) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.more) }()
-      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.distance) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.nearWords) }()
-      case 12: try { try decoder.decodeSingularMessageField(value: &self._summary) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._job) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._source) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._batch) }()
+        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._page) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._snippet) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._pages) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._indexing) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._everyPage) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._more) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._distance) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._nearWords) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._summary) }()
+        case 13: try { try decoder.decodeSingularDoubleField(value: &_storage._probability) }()
+        case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._line) }()
+        case 15: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._box) }()
+        case 16: try { try decoder.decodeRepeatedFloatField(value: &_storage._corners) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.job.isEmpty {
-      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._job.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._job, fieldNumber: 1)
+      }
+      if !_storage._source.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._source, fieldNumber: 2)
+      }
+      if !_storage._batch.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._batch, fieldNumber: 3)
+      }
+      try { if let v = _storage._page {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._snippet.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._snippet, fieldNumber: 5)
+      }
+      try { if let v = _storage._pages {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._indexing {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+      } }()
+      if _storage._everyPage != false {
+        try visitor.visitSingularBoolField(value: _storage._everyPage, fieldNumber: 8)
+      }
+      if _storage._more != false {
+        try visitor.visitSingularBoolField(value: _storage._more, fieldNumber: 9)
+      }
+      if _storage._distance != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._distance, fieldNumber: 10)
+      }
+      if !_storage._nearWords.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nearWords, fieldNumber: 11)
+      }
+      try { if let v = _storage._summary {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if _storage._probability.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._probability, fieldNumber: 13)
+      }
+      if _storage._line != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._line, fieldNumber: 14)
+      }
+      if !_storage._box.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._box, fieldNumber: 15)
+      }
+      if !_storage._corners.isEmpty {
+        try visitor.visitPackedFloatField(value: _storage._corners, fieldNumber: 16)
+      }
     }
-    if !self.source.isEmpty {
-      try visitor.visitSingularBytesField(value: self.source, fieldNumber: 2)
-    }
-    if !self.batch.isEmpty {
-      try visitor.visitSingularStringField(value: self.batch, fieldNumber: 3)
-    }
-    try { if let v = self._page {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
-    } }()
-    if !self.snippet.isEmpty {
-      try visitor.visitSingularStringField(value: self.snippet, fieldNumber: 5)
-    }
-    try { if let v = self._pages {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._indexing {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
-    } }()
-    if self.everyPage != false {
-      try visitor.visitSingularBoolField(value: self.everyPage, fieldNumber: 8)
-    }
-    if self.more != false {
-      try visitor.visitSingularBoolField(value: self.more, fieldNumber: 9)
-    }
-    if self.distance != 0 {
-      try visitor.visitSingularUInt32Field(value: self.distance, fieldNumber: 10)
-    }
-    if !self.nearWords.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.nearWords, fieldNumber: 11)
-    }
-    try { if let v = self._summary {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SearchHit, rhs: Ocr_V1_SearchHit) -> Bool {
-    if lhs.job != rhs.job {return false}
-    if lhs.source != rhs.source {return false}
-    if lhs.batch != rhs.batch {return false}
-    if lhs._page != rhs._page {return false}
-    if lhs.snippet != rhs.snippet {return false}
-    if lhs._pages != rhs._pages {return false}
-    if lhs._indexing != rhs._indexing {return false}
-    if lhs.everyPage != rhs.everyPage {return false}
-    if lhs.more != rhs.more {return false}
-    if lhs.distance != rhs.distance {return false}
-    if lhs.nearWords != rhs.nearWords {return false}
-    if lhs._summary != rhs._summary {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._job != rhs_storage._job {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._batch != rhs_storage._batch {return false}
+        if _storage._page != rhs_storage._page {return false}
+        if _storage._snippet != rhs_storage._snippet {return false}
+        if _storage._pages != rhs_storage._pages {return false}
+        if _storage._indexing != rhs_storage._indexing {return false}
+        if _storage._everyPage != rhs_storage._everyPage {return false}
+        if _storage._more != rhs_storage._more {return false}
+        if _storage._distance != rhs_storage._distance {return false}
+        if _storage._nearWords != rhs_storage._nearWords {return false}
+        if _storage._summary != rhs_storage._summary {return false}
+        if _storage._probability != rhs_storage._probability {return false}
+        if _storage._line != rhs_storage._line {return false}
+        if _storage._box != rhs_storage._box {return false}
+        if _storage._corners != rhs_storage._corners {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10881,7 +11030,7 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Ocr_V1_SearchSummary: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchSummary"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}gaps\0\u{1}suggestions\0\u{3}suggested_query\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}gaps\0\u{1}suggestions\0\u{3}suggested_query\0\u{1}names\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10892,6 +11041,7 @@ nonisolated extension Ocr_V1_SearchSummary: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.gaps) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.suggestions) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._suggestedQuery) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.names) }()
       default: break
       }
     }
@@ -10911,6 +11061,9 @@ nonisolated extension Ocr_V1_SearchSummary: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._suggestedQuery {
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     } }()
+    if self.names != false {
+      try visitor.visitSingularBoolField(value: self.names, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10918,6 +11071,7 @@ nonisolated extension Ocr_V1_SearchSummary: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.gaps != rhs.gaps {return false}
     if lhs.suggestions != rhs.suggestions {return false}
     if lhs._suggestedQuery != rhs._suggestedQuery {return false}
+    if lhs.names != rhs.names {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

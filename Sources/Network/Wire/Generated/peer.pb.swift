@@ -1088,6 +1088,11 @@ package nonisolated struct Ocr_V1_PeerSearchRequest: Sendable {
   /// The hits only serve as suggestions: do not wait for the index, and give up early.
   package var forSuggestions: Bool = false
 
+  /// As in SearchRequest.
+  package var names: Bool = false
+
+  package var variants: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3022,7 +3027,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerSearchRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}generation\0\u{1}limit\0\u{1}shards\0\u{3}near_query\0\u{3}for_suggestions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}generation\0\u{1}limit\0\u{1}shards\0\u{3}near_query\0\u{3}for_suggestions\0\u{1}names\0\u{1}variants\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3037,6 +3042,8 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
       case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self._nearQuery) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.forSuggestions) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.names) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.variants) }()
       default: break
       }
     }
@@ -3068,6 +3075,12 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
     if self.forSuggestions != false {
       try visitor.visitSingularBoolField(value: self.forSuggestions, fieldNumber: 7)
     }
+    if self.names != false {
+      try visitor.visitSingularBoolField(value: self.names, fieldNumber: 8)
+    }
+    if !self.variants.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.variants, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3079,6 +3092,8 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.shards != rhs.shards {return false}
     if lhs._nearQuery != rhs._nearQuery {return false}
     if lhs.forSuggestions != rhs.forSuggestions {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs.variants != rhs.variants {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -4,6 +4,7 @@ import ClusterModel
 import FoundationEssentials
 import Ledger
 import NodeEngine
+import SearchWords
 import SystemSupport
 import Wire
 
@@ -31,13 +32,16 @@ extension NodeAnswers {
         // The asking node wants one more than it shows, to learn whether there are more.
         let limit = request.limit == 0 ? Self.searchHitCount : min(Int(request.limit), Self.searchHitCeiling + 1)
         let question = SearchMerge.Question(
-            query: request.hasNearQuery ? request.nearQuery : request.query, limit: limit,
+            query: request.hasNearQuery ? request.nearQuery : request.query,
+            nameVariants: request.names ? request.variants : nil, limit: limit,
             isForSuggestions: request.forSuggestions)
         let search = indexes.search
         let findings: SearchResults
         do {
             findings = try await searches.run {
-                try search.search(question.query, batch: batch, limit: limit, shards: shards, timeout: question.timeout)
+                try search.search(
+                    question.query, nameVariants: question.nameVariants, batch: batch, limit: limit, shards: shards,
+                    timeout: question.timeout)
             }
         } catch let error as LedgerError {
             throw OperationError(error.message, hint: error.hint, code: "search")
@@ -46,7 +50,7 @@ extension NodeAnswers {
         if let shortfall = findings.shortfall { throw shortfall }
         guard request.hasNearQuery else { return }
         var end = Ocr_V1_SearchHit()
-        end.summary.gaps = findings.gaps
+        (end.summary.gaps, end.summary.names) = (findings.gaps, request.names)
         try await write(end)
     }
 
@@ -78,6 +82,11 @@ extension Ocr_V1_SearchHit {
         (job, source, batch) = (hit.origin.key, Data(hit.origin.source.bytes), hit.origin.batch)
         (page, pages, everyPage) = (UInt32(clamping: hit.page), UInt32(clamping: hit.pageCount), true)
         (snippet, distance, nearWords) = (hit.snippet, UInt32(hit.distance), hit.nearWords)
+        probability = hit.probability ?? 0
+        guard let location = hit.location else { return }
+        (line, box, corners) = (
+            UInt32(clamping: location.line), location.box.map(UInt32.init(clamping:)), location.corners
+        )
     }
 }
 
@@ -87,5 +96,9 @@ extension PageHit {
             origin: SearchedJob(key: hit.job, source: SourceReference(bytes: Array(hit.source)), batch: hit.batch),
             page: Int(hit.page), pageCount: Int(hit.pages), snippet: hit.snippet)
         (distance, nearWords) = (Int(hit.distance), hit.nearWords)
+        if hit.probability > 0 { probability = min(hit.probability, 1) }
+        if hit.line > 0 {
+            location = WordLocation(line: Int(hit.line), box: hit.box.map(Int.init), corners: hit.corners)
+        }
     }
 }

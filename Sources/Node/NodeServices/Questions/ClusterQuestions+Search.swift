@@ -27,7 +27,10 @@ extension ClusterQuestions {
             progress.indexing = missing
             try await response.write(progress)
         }
-        let merge = try await SearchMerge(request.query, limit: request.limit, current: currentHits) { question in
+        let merge = try await SearchMerge(
+            request.query, nameVariants: request.names ? request.variants : nil, limit: request.limit,
+            current: currentHits
+        ) { question in
             let held = try await found(Ocr_V1_PeerSearchRequest(question, in: batch), chosenNodes(survey), tell: tell)
             return try await held + sinks.search(question, in: batch, after: survey, progress: tell)
         }
@@ -38,6 +41,7 @@ extension ClusterQuestions {
         }
         var end = Ocr_V1_SearchHit()
         (end.summary.gaps, end.summary.suggestions) = (merge.warnings, merge.suggestions)
+        end.summary.names = request.names
         if let query = merge.suggestedQuery { end.summary.suggestedQuery = query }
         try await response.write(end)
         try survey.requireComplete(batch, "the search may have missed pages")
@@ -87,6 +91,9 @@ extension ClusterQuestions {
                         list.withLock { list in
                             if hit.hasSummary {
                                 list.gaps = hit.summary.gaps
+                                guard part.names, !hit.summary.names else { return }
+                                list.shortfall = .missedPages(
+                                    "a node of an earlier release finds only the exact name", hint: "upgrade all nodes")
                             } else if list.hits.count < Int(part.limit) {
                                 list.hits.append(PageHit(hit))
                             }
@@ -133,7 +140,8 @@ extension Ocr_V1_PeerSearchRequest {
     init(_ question: SearchMerge.Question, in batch: BatchID?) {
         self.init()
         (limit, forSuggestions) = (UInt32(question.limit), question.isForSuggestions)
-        let near = NearQuery(question.query)
+        let near = NearQuery(question.query, nameVariants: question.nameVariants)
+        (names, variants) = (question.nameVariants != nil, question.nameVariants ?? [])
         query = near.exact
         if near.hasMarks { nearQuery = near.text }
         if let batch { (self.batch, generation) = (batch.name, batch.generation) }

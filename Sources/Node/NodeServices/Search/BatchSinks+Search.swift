@@ -42,7 +42,8 @@ extension BatchSinks {
                         question.isForSuggestions
                         ? nil : try await update(index, of: found, in: storage, survey, progress)
                     var results: SearchResults = try await index.search(
-                        question.query, limit: question.limit, timeout: question.timeout, as: found.id)
+                        question.query, nameVariants: question.nameVariants, limit: question.limit,
+                        timeout: question.timeout, as: found.id)
                     // An answer that is cut at its limit does not claim to be complete.
                     if loss == nil, !question.isForSuggestions, results.hits.count < question.limit, isRunning {
                         loss = try await lostResult(of: found, in: storage).map {

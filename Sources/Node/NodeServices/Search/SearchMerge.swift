@@ -4,12 +4,14 @@ import ClusterModel
 import Ledger
 import SearchWords
 
-/// The best hits of all indexes, one for each matching page: exact ones first, and at each distance those of a file
-/// together and in page order.
+/// The best hits of all indexes, one for each matching page: those of a file together and in page order. With
+/// near words, the exact ones come first, and the more probable before the less.
 package struct SearchMerge {
     /// What each index is asked.
     package struct Question: Sendable {
         package let query: String
+        /// See `NearQuery`.
+        package let nameVariants: [String]?
         package let limit: Int
         /// The hits only serve as suggestions, so the indexes are neither updated nor checked.
         package let isForSuggestions: Bool
@@ -42,16 +44,18 @@ package struct SearchMerge {
     ///   - current: leaves out the hits that are superseded, which no index can tell by itself.
     ///   - find: gives the answer of each index.
     package init(
-        _ text: String, limit wanted: UInt32, current: ([PageHit]) async throws -> [PageHit] = { $0 },
+        _ text: String, nameVariants: [String]?, limit wanted: UInt32,
+        current: ([PageHit]) async throws -> [PageHit] = { $0 },
         find: (Question) async throws -> [SearchResults]
     ) async throws {
-        let query = NearQuery(text)
+        let query = NearQuery(text, nameVariants: nameVariants)
         if let refusal = query.refusal { throw OperationError.badUsage(refusal) }
         let (limit, ceiling): (Int, Int) = (NodeAnswers.hitCount(wanted), NodeAnswers.searchHitCeiling)
         var (parts, matches, asked, isCut): ([SearchResults], [PageHit], Int, Bool) = ([], [], 0, false)
         repeat {
             asked = min(max(limit + 1, asked * Self.limitGrowth), ceiling + 1)
-            parts = try await find(Question(query: text, limit: asked, isForSuggestions: false))
+            parts = try await find(
+                Question(query: text, nameVariants: nameVariants, limit: asked, isForSuggestions: false))
             // A result that is being delivered is both in a ledger and in its sink.
             var seen: Set<[UInt8]> = []
             matches = try await current(Self.ranked(parts)).filter {
@@ -59,7 +63,9 @@ package struct SearchMerge {
             }
             isCut = matches.count <= limit && parts.contains { $0.hits.count >= asked }
         } while isCut && asked <= ceiling
-        (hits, hasMore, warnings) = (Self.byFile(matches.prefix(limit)), matches.count > limit, query.warnings)
+        let best: [PageHit] = Self.byFile(matches.prefix(limit))
+        hits = query.hasMarks ? best.sorted { $0.rank < $1.rank } : best
+        (hasMore, warnings) = (matches.count > limit, query.warnings)
 
         var reasons: [String] = Set(parts.flatMap(\.gaps)).sorted() + warnings.filter { $0.contains("~") }
         if reasons.count > Self.gapCount { reasons[Self.gapCount...] = ["and \(reasons.count - Self.gapCount) more"] }
@@ -71,14 +77,18 @@ package struct SearchMerge {
             gap = .missedPages(reasons.joined(separator: "; "), hint: "use ~ on fewer whole words, or ~1 for one edit")
         }
 
-        // Being from hits, no suggestion is a word of another batch or of a removed one.
-        guard hits.isEmpty, let loose = NearQuery.loosened(text) else { return }
-        let question = Question(query: loose, limit: Self.suggestionPageCount, isForSuggestions: true)
-        // The answer is complete without suggestions.
-        let near: [PageHit] = (try? await current(Self.ranked(find(question)))) ?? []
-        var seen: Set<String> = []
-        let words: [String] = near.flatMap(\.nearWords).filter { seen.insert($0.lowercased()).inserted }
-        (suggestions, suggestedQuery) = (Array(words.prefix(Self.suggestionCount)), words.isEmpty ? nil : loose)
+        guard hits.isEmpty else { return }
+        let loose: String? = NearQuery.loosened(text)
+        // A typing error is no misreading, so a bare `~` may not find the word that was meant.
+        for query in [loose, NearQuery.withStatedLimits(loose ?? text)].compactMap(\.self) where suggestions.isEmpty {
+            let question = Question(
+                query: query, nameVariants: nil, limit: Self.suggestionPageCount, isForSuggestions: true)
+            // The answer is complete without suggestions. Being from hits, none is a word of another batch or of a removed one.
+            let near: [PageHit] = (try? await current(Self.ranked(find(question)))) ?? []
+            var seen: Set<String> = []
+            let words: [String] = near.flatMap(\.nearWords).filter { seen.insert($0.lowercased()).inserted }
+            (suggestions, suggestedQuery) = (Array(words.prefix(Self.suggestionCount)), words.isEmpty ? nil : query)
+        }
     }
 
     /// Each list has its best first. Distances can be compared between indexes, but ranks cannot.
@@ -99,6 +109,11 @@ package struct SearchMerge {
         return zip(files, hits).map { (rank: ranks[$0] ?? 0, hit: $1) }
             .sorted { ($0.rank, $0.hit.page) < ($1.rank, $1.hit.page) }.map(\.hit)
     }
+}
+
+extension PageHit {
+    /// Less for a better hit of a query with near words.
+    fileprivate var rank: (Int, Double) { (min(distance, 1), -(probability ?? 1 / Double(1 + distance))) }
 }
 
 extension SearchResults {
