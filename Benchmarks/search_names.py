@@ -75,7 +75,7 @@ def measure(settings: Settings, report: Report, words: list[str], pages: int) ->
                        env=os.environ | {"XDG_STATE_HOME": str(folder / "state")})
 
         first = search(long)
-        if '"box":[' not in first.out:
+        if b'"box":[' not in first.out:
             raise Failed(f"no hit for {long} has a box")
         size = sum(path.stat().st_size for path in (folder / "state").rglob("*.sqlite"))
         report.notes.append(f"search: the first name search of {pages:,} pages takes {first.seconds:.0f} s, and "

@@ -94,7 +94,7 @@ package struct TextMatches: WordTaker {
             let written: String = line(of: span)
             if seen.insert(written.lowercased()).inserted { summary.nearWords.append(written) }
         }
-        if chosen != shown, targets.count == 1 {
+        if chosen != shown, byTarget.count == 1 {
             var bytes: [UInt8] = Array(text.pages[page].utf8)
             bytes.insert(3, at: min(bytes.count, chosen.upperBound - text.starts[page]))
             bytes.insert(2, at: chosen.lowerBound - text.starts[page])
