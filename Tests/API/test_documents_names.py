@@ -28,7 +28,7 @@ class Names(DocumentTest):
 
         alike = ["Schwarz", "Schwartz", "Szwarc", "Shvarts"]
         hits = self.search("--name", "Schwarz")
-        self.assertEqual([(Path(hit["source"]).stem, hit["exact"]) for hit in hits], [(n, n == "Schwarz") for n in alike])
+        self.assertEqual((names(hits), [hit["exact"] for hit in hits]), (alike, [True, False, False, False]))
         self.assertEqual(names(self.search("Schwarz")), alike[:1])
         self.assertEqual(names(self.search("--name", "--limit", "1", "Schwarz")), alike[:1])
         self.assertEqual(names(self.search("--name", '"the Schwarz today" NOT Schwarz')), alike[1:])
