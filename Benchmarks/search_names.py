@@ -58,9 +58,10 @@ def texts(template: str, words: list[str]) -> Iterator[str]:
 
 def measure(settings: Settings, report: Report, words: list[str], pages: int) -> None:
     names = [word.capitalize() for word in words[FIRST_NAME:] if word.isascii()]
-    short, long = (next(name for name in names if len(name) == length) for length in (5, 9))
+    short, long = (next(name for name in names if len(name) == length) for length in (5, 8))
     queries = {
-        "a frequent name": long, "a rare name": names[len(names) // 2],
+        "a frequent name": long, "a rare name": next(name for name in reversed(names) if len(name) == len(long)),
+        "a name near a common word": f"{next(word for word in words if len(word) == len(long))}s".capitalize(),
         "a short name with an error": f"Q{short[1:]}", "a long name with an error": f"{long[:-1]}q",
         "a name that no page has": "Schwarzkopf", "two names": f"{short} {long}",
     }

@@ -1,7 +1,7 @@
 """How many surnames of transcribed lists and handwritten pages each kind of search finds, and how many hits are wrong.
 
 In a list, a surname is a capitalised word before the first comma of a line, behind at most a number and initials. In
-handwriting, it is a rare capitalised word. Each is searched for in all pages.
+handwriting, it is a rare capitalised word. Each is searched for in all pages of its kind.
 
 A hit is right if the transcription of its page has the name, unless its snippet marks only other
 words of that transcription: the page was then found by way of a similar name. Every other hit is wrong.
@@ -84,6 +84,8 @@ def tally(port: int, batch: str, kind: str, names: dict[Image, set[str]]) -> dic
     for name in sorted({name for own in listed.values() for name in own}):
         for hit in search(port, name, kind, batch):
             source, wanted = hit["source"], words_of(name)
+            if source not in words:
+                continue
             marked = words_of(" ".join(part["text"] for part in hit["snippet"] if part["is_match"]))
             is_right = wanted <= words[source] and (hit["exact"] or not marked <= words[source] - wanted)
             counts[source].update(hits=1, wrong=not is_right, found=is_right and name in listed[source])
@@ -164,7 +166,10 @@ def measure_handwriting(settings: Settings, report: Report) -> None:
             node.command("models", "install", "handwriting", *languages, limit_seconds=900)
         node.restart()
         recognise(node, pages, "auto")
-        add_tallies(report, port, "auto", by_split(pages), rare_names(pages, models))
+        names = rare_names(pages, models)
+        # Each split is a collection of its own, so that the tuning pages have no effect on the others' result.
+        for split, some in by_split(pages).items():
+            add_tallies(report, port, "auto", {split: some}, {page: names[page] for page in some})
 
 
 def add_rows(settings: Settings, report: Report) -> None:

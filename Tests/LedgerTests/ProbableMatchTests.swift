@@ -20,6 +20,7 @@ struct ProbableMatchTests {
                 return WordLayout.Word(
                     range: start..<start + parts[0].utf8.count,
                     confidence: parts.dropFirst().first.flatMap { Double($0) } ?? 0.99,
+                    isHandwritten: parts.count == 4,
                     alternatives: parts.count == 4 ? [(parts[2], Double(parts[3]) ?? 0)] : [])
             }
             return WordLayout(words: measured) { WordLocation(line: $0.lowerBound + 1, box: [], corners: []) }

@@ -27,6 +27,7 @@ extension StoredPage {
             let isMeasured: Bool = [.tesseract, .lineModel, .handwriting].contains(word.source)
             return WordLayout.Word(
                 range: ranges[index] ?? 0..<0, confidence: isMeasured ? Double(word.confidence) / 100 : nil,
+                isHandwritten: word.source == .handwriting,
                 alternatives: word.alternatives.map { ($0.text, Double($0.confidence) / 100) })
         }
         return WordLayout(words: words) { indices in

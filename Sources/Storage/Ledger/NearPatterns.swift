@@ -19,6 +19,8 @@ struct NearPatterns {
     static let nearWordLimit: Int = 2_048
     /// Uncertain words that are examined for each of those. Most are too implausible to count.
     private static let examinedFactor: Int = 8
+    /// Sorts behind every mark and grade, and before every letter.
+    private static let space: UInt8 = 0x20
 
     private struct Lookup: Hashable {
         let word: NearQuery.Word
@@ -28,7 +30,7 @@ struct NearPatterns {
     private let query: NearQuery
     private let connection: SQLConnection
     private var known: [Lookup: [[UInt8]]] = [:]
-    private var knownReadings: [NearQuery.Word: [[UInt8]: Double]] = [:]
+    private var knownReadings: [NearQuery.Word: [NearTarget.RankedToken]] = [:]
     /// Why the patterns so far may miss pages.
     private(set) var gaps: [String]
     /// The values of `PageHit.distance` that the query can have.
@@ -51,8 +53,10 @@ struct NearPatterns {
             let own: Int = word.isExcluded ? NearTarget.greatestDistance : distance
             let lookup = Lookup(word: word, editLimit: min(word.editLimit, own - 1))
             let similar: [[UInt8]] = own > 0 && (hasUnmeasured || word.hasStatedLimit) ? try similarWords(lookup) : []
-            targets.append(
-                NearTarget(word, distance: own, similar: similar, misread: own > 0 ? try readings(word) : [:]))
+            let misread: [NearTarget.RankedToken] = own > 0 ? try readings(word) : []
+            let target = NearTarget(word, distance: own, similar: similar, misread: misread, limit: share)
+            if target.isCut { noteGap(word) }
+            targets.append(target)
         }
         let strict: String = query.pattern(synonyms: targets.map { $0.tokens(inUnmeasuredTexts: false) })
         let loose: String = query.pattern(synonyms: targets.map { $0.tokens(inUnmeasuredTexts: true) })
@@ -73,17 +77,19 @@ struct NearPatterns {
         return words
     }
 
-    /// The most plausible of the uncertain words and alternatives that are near a word.
-    private mutating func readings(_ word: NearQuery.Word) throws(LedgerError) -> [[UInt8]: Double] {
+    /// The tokens of the uncertain words and alternatives that are near a word.
+    private mutating func readings(_ word: NearQuery.Word) throws(LedgerError) -> [NearTarget.RankedToken] {
         if let readings = knownReadings[word] { return readings }
-        let (lookup, limit) = (
-            Lookup(word: word, editLimit: NearTarget.editLimit(ofUncertain: word)), Self.examinedFactor * share
-        )
-        let near: [[UInt8]] = try vocabulary(near: lookup, isUncertain: true, limit: limit)
-        let all: [[UInt8]: Double] = NearTarget.plausibleReadings(of: word, among: near)
-        if near.count >= limit || all.count > share { noteGap(word) }
-        let readings = Dictionary(
-            uniqueKeysWithValues: all.sorted { $0.value > $1.value }.prefix(share).map { ($0.key, $0.value) })
+        let lookup = Lookup(word: word, editLimit: NearTarget.editLimit(ofUncertain: word))
+        let near: [[UInt8]] = try vocabulary(near: lookup, isUncertain: true, limit: Self.examinedFactor * share)
+        if near.count >= Self.examinedFactor * share { noteGap(word) }
+        var tokens: [[UInt8]] = []
+        for start in near.map({ [ExtraTokens.uncertainMark] + $0 }) {
+            let graded = try connection.query(
+                "SELECT word FROM vocabulary WHERE word > ? AND word < ?", [start, start + [Self.space]])
+            while try graded.step() { tokens.append(graded.bytes(0)) }
+        }
+        let readings: [NearTarget.RankedToken] = NearTarget.ranked(tokens, for: word)
         knownReadings[word] = readings
         return readings
     }
@@ -104,11 +110,11 @@ struct NearPatterns {
         for form in lookup.word.forms {
             var near = NearWord(form, editLimit: lookup.editLimit)
             let found: [[UInt8]] = try near.matches(limit: limit) { bound throws(LedgerError) in
-                // No word begins with a control character.
-                next.bind(1, mark + (bound.first ?? 0 < 0x20 ? [0x20] : bound))
+                // This passes over the marked entries before the first word, and over the other grades of the last one.
+                next.bind(1, mark + (bound.last ?? 0 == 0 ? bound.dropLast() + [Self.space] : bound))
                 defer { next.reset() }
                 guard try next.step(), case let word = next.bytes(0), word.starts(with: mark) else { return nil }
-                return Array(word[mark.count...])
+                return Array(isUncertain ? word.dropFirst().dropLast() : word[...])
             }
             words += found.filter { seen.insert($0).inserted }
         }

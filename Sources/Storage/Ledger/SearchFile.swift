@@ -77,7 +77,7 @@ package final class SearchFile {
                 CREATE TABLE documents(id INTEGER PRIMARY KEY, batch INTEGER NOT NULL, range INTEGER NOT NULL) STRICT;
                 CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(WordTokenizer.name)');
                 -- Each word of `words` once. FTS5 has them too, but looks one up in every segment, which is far slower.
-                -- Uncertain words and alternatives are here behind `ExtraTokens.uncertainMark`.
+                -- It also has the tokens of `ExtraTokens.uncertain`.
                 CREATE TABLE vocabulary(word BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
                 PRAGMA user_version = \(version);
                 """)

@@ -4,23 +4,20 @@
 
 /// Tells the tokenizer of a connection what to add to the words of the next text.
 package final class ExtraTokens {
-    /// Begins the token of an uncertain word or an alternative, and its entry in the vocabulary.
+    /// Begins the token of an uncertain word or an alternative, which the vocabulary has too.
     package static let uncertainMark: UInt8 = 1
     /// Is once in each text that has words without a confidence.
     static let unmeasured: [UInt8] = [3]
     /// The query for those texts.
     package static let unmeasuredPattern: String =
         "\"" + String(decoding: WordTokenizer.synonyms([unmeasured]), as: UTF8.self) + "\""
-    /// The greatest uncertainty of each level. Levels let the index pass over most readings that are too certain.
-    static let levels: [Double] = [1, 0.25, 0.11]
 
     var source: ((FoundWord) -> [[UInt8]])?
 
     package init() {}
 
-    /// Its last byte is the level.
-    static func uncertain(_ form: some Sequence<UInt8>, _ uncertainty: Double) -> [UInt8] {
-        [uncertainMark] + form + [UInt8(ascii: "0") + UInt8(levels.lastIndex { uncertainty <= $0 } ?? 0)]
+    static func uncertain(_ form: some Sequence<UInt8>, _ grade: Misreading.Grade) -> [UInt8] {
+        [uncertainMark] + form + [grade.byte]
     }
 
     static func sound(_ code: [UInt8]) -> [UInt8] { [2] + code }

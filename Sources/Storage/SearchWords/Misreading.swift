@@ -1,30 +1,52 @@
 // Estimates the probability that a word on a page is a misreading of the word of a query
 // (docs/guides/search.md#near-matches).
 //
-// It is a logistic model, whose log-odds are the sum of a part for the two spellings and a part for the reading. The weights
-// were fitted to the capitalised words of the scoreboard's tuning pages.
+// It is a logistic model of the two spellings and of how the word was read. The weights were fitted to the rare words of the
+// scoreboard's tuning pages.
 
 import Glibc
 
 enum Misreading {
+    /// What the model needs to know about a reading, beside its spelling. It is one byte, so that an index can keep it.
+    struct Grade {
+        /// The raw values are indexed.
+        enum Kind: UInt8 { case print, lowercasePrint, handwriting }
+
+        /// Each level lowers the logarithm of the uncertainty by one step.
+        private static let (levelCount, step): (UInt8, Double) = (8, 0.4)
+        /// Of a word whose confidence nobody has measured.
+        static let usual = Grade(.print, uncertainty: 0.2)
+
+        /// A control character, so that the tokens of a word sort before every longer word.
+        let byte: UInt8
+
+        fileprivate var kind: Kind { Kind(rawValue: (byte &- 1) / Self.levelCount) ?? .print }
+        fileprivate var logUncertainty: Double { -Self.step * Double((byte &- 1) % Self.levelCount) }
+    }
+
+    private struct Weights {
+        let bias: Double
+        /// The longer a word, the fewer others are near it.
+        let length: Double
+        let spelling: Double
+        let uncertainty: Double
+        /// A recogniser seldom makes the same mistake twice on a page.
+        let repetition: Double
+    }
+
     /// A word that was read with this confidence is no misreading.
     static let certainty: Double = 0.95
     /// The least probability of a hit at each distance from 1. Nothing less probable is a hit.
     static let floors: [Double] = [0.7, 0.4, 0.2]
     /// From this length, an uncertain word may have two edits.
     static let twoEditLetterCount: Int = 6
-    /// A recogniser seldom makes the same mistake twice on a page, or a small letter of a capital.
-    static let repetitionCost: Double = 2.7
-    static let caseCost: Double = 1.5
-    /// Of a word whose confidence nobody has measured.
-    static let usualUncertainty: Double = 0.2
 
-    private static let bias: Double = -4.5
-    /// The longer a word, the fewer others are near it.
-    private static let lengthWeight: Double = 4.45
+    private static let printed = Weights(bias: -4.5, length: 4.45, spelling: 1, uncertainty: 1.23, repetition: 2.7)
+    private static let written = Weights(bias: -5.1, length: 3.5, spelling: 0.45, uncertainty: 0.9, repetition: 1.6)
     private static let lengths: ClosedRange<Int> = 4...10
-    private static let uncertaintyWeight: Double = 1.23
-    private static let uncertainties: ClosedRange<Double> = 0.02...0.5
+    /// In print, a capital is seldom read as a small letter, and confidences below a half all mean the same.
+    private static let caseCost: Double = 1.5
+    private static let greatestPrintedUncertainty: Double = 0.5
 
     private static let confusionCost: Double = 0.5
     private static let resemblanceCost: Double = 1.1
@@ -43,19 +65,20 @@ enum Misreading {
             groups.split(separator: " ").map { ($0.unicodeScalars.map(\.value), cost) }
         }, uniquingKeysWith: min)
 
-    static func probability(logOdds: Double) -> Double { 1 / (1 + exp(-logOdds)) }
-
-    /// The part of the log-odds that is due to the reading.
-    ///
-    /// - Parameter uncertainty: 1 less the confidence of a word, or the chance of an alternative.
-    static func logOdds(uncertainty: Double) -> Double {
-        uncertaintyWeight * log(min(max(uncertainty, uncertainties.lowerBound), uncertainties.upperBound))
-    }
-
-    /// The part of the log-odds that is due to the spellings, both folded.
-    static func logOdds(of word: [UInt8], readAs reading: [UInt8]) -> Double {
-        let length: Int = min(max(NearWord.letters(of: word).count, lengths.lowerBound), lengths.upperBound)
-        return bias + lengthWeight * log(Double(length)) - cost(of: word, readAs: reading)
+    /// - Parameter reading: folded.
+    static func probability(of word: NearQuery.Word, readAs reading: [UInt8], _ grade: Grade, isRepeated: Bool)
+        -> Double
+    {
+        let weights: Weights = grade.kind == .handwriting ? written : printed
+        let length: Int = min(max(word.text.count, lengths.lowerBound), lengths.upperBound)
+        let spelling: Double = word.forms.reduce(.infinity) { min($0, cost(of: $1, readAs: reading)) }
+        var logOdds: Double = weights.bias + weights.length * log(Double(length)) - weights.spelling * spelling
+        logOdds +=
+            weights.uncertainty
+            * min(grade.logUncertainty, grade.kind == .handwriting ? 0 : log(greatestPrintedUncertainty))
+        if isRepeated { logOdds -= weights.repetition }
+        if grade.kind == .lowercasePrint, word.text.first?.isUppercase == true { logOdds -= caseCost }
+        return 1 / (1 + exp(-logOdds))
     }
 
     /// The least sum of the costs of edits that make one word of the other.
@@ -88,5 +111,13 @@ enum Misreading {
         // No word has a digit among its letters.
         if UInt8(clamping: letter).isDigit != UInt8(clamping: other).isDigit { return confusionCost }
         return costs[[letter, other]] ?? costs[[other, letter]] ?? substitutionCost
+    }
+}
+
+extension Misreading.Grade {
+    /// - Parameter uncertainty: 1 less a confidence.
+    init(_ kind: Kind, uncertainty: Double) {
+        let level: Double = uncertainty > 0 ? (-log(min(uncertainty, 1)) / Self.step).rounded() : .infinity
+        byte = 1 + kind.rawValue * Self.levelCount + UInt8(min(level, Double(Self.levelCount - 1)))
     }
 }

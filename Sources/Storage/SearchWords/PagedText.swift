@@ -9,9 +9,22 @@ package final class PagedText {
         /// Folded.
         var alternatives: [(form: [UInt8], chance: Double)] = []
         let isLowercase: Bool
+        var isHandwritten: Bool = false
 
-        /// Whether its sounds count. Below that confidence, a small letter may be a misread capital.
-        var mayBeName: Bool { !isLowercase || confidence ?? 1 < 0.6 }
+        /// The tokens of a word that may have been misread, and of its alternatives.
+        func uncertainTokens(of word: FoundWord) -> [[UInt8]] {
+            guard let confidence, confidence < Misreading.certainty else { return [] }
+            let kind: Misreading.Grade.Kind = isHandwritten ? .handwriting : isLowercase ? .lowercasePrint : .print
+            // An alternative with a fair chance tells as much as the word itself.
+            var tokens: [[UInt8]] = alternatives.map { form, chance in
+                ExtraTokens.uncertain(
+                    form, .init(kind, uncertainty: min(1 - confidence, 2 * max(chance, 0).squareRoot())))
+            }
+            word.forEachForm(withParts: true) { form, _ in
+                tokens.append(ExtraTokens.uncertain(form, .init(kind, uncertainty: 1 - confidence)))
+            }
+            return tokens
+        }
     }
 
     package let pages: [String]
@@ -39,16 +52,12 @@ package final class PagedText {
         var isMeasured: Bool = true
         extra.source = { [self] word in
             let reading: Reading = reading(of: word.range)
-            var tokens: [[UInt8]] = reading.alternatives.map { ExtraTokens.uncertain($0.form, $0.chance) }
-            if let confidence = reading.confidence, confidence < Misreading.certainty {
-                word.forEachForm(withParts: true) { form, _ in
-                    tokens.append(ExtraTokens.uncertain(form, 1 - confidence))
-                }
-            } else if reading.confidence == nil, isMeasured {
+            var tokens: [[UInt8]] = reading.uncertainTokens(of: word)
+            if reading.confidence == nil, isMeasured {
                 isMeasured = false
                 tokens.append(ExtraTokens.unmeasured)
             }
-            if reading.mayBeName { tokens += DaitchMokotoff.codes(of: word.folded).map(ExtraTokens.sound) }
+            if !reading.isLowercase { tokens += DaitchMokotoff.codes(of: word.folded).map(ExtraTokens.sound) }
             return tokens
         }
     }
@@ -63,6 +72,7 @@ package final class PagedText {
         guard let (layout, indices) = words(in: range) else { return reading }
         for word in layout.words[indices] {
             if let confidence = word.confidence { reading.confidence = min(confidence, reading.confidence ?? 1) }
+            if word.isHandwritten { reading.isHandwritten = true }
             for (text, chance) in word.alternatives {
                 reading.alternatives += QueryWord.all(in: Array(text.utf8)).flatMap(\.forms).map { ($0, chance) }
             }

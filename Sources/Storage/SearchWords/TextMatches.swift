@@ -28,7 +28,7 @@ package struct TextMatches: WordTaker {
     private let text: PagedText
     private let targets: [NearTarget]
     /// The words of the page that is being read.
-    private var words: [(range: Range<Int>, forms: [[UInt8]])] = []
+    private var words: [FoundWord] = []
     private var guesses: [Guess] = []
 
     package init(_ text: PagedText, targets: [NearTarget]) {
@@ -37,27 +37,28 @@ package struct TextMatches: WordTaker {
         for (start, page) in zip(text.starts, text.pages) {
             words = []
             Array(page.utf8).withUnsafeBufferPointer { WordReader.read($0, &self) }
-            for (own, forms) in words { examine(start + own.lowerBound..<start + own.upperBound, forms) }
+            for word in words where !word.folded.isEmpty {
+                examine(word, at: start + word.range.lowerBound..<start + word.range.upperBound)
+            }
         }
     }
 
-    mutating func take(_ word: FoundWord) {
-        var forms: [[UInt8]] = []
-        word.forEachForm(withParts: true) { form, _ in forms.append(Array(form)) }
-        if !forms.isEmpty { words.append((word.range, forms)) }
-    }
+    mutating func take(_ word: FoundWord) { words.append(word) }
 
     mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {}
 
-    private mutating func examine(_ range: Range<Int>, _ forms: [[UInt8]]) {
+    private mutating func examine(_ word: FoundWord, at range: Range<Int>) {
         let reading: PagedText.Reading = text.reading(of: range)
+        var forms: [[UInt8]] = []
+        word.forEachForm(withParts: true) { form, _ in forms.append(Array(form)) }
+        let tokens: [[UInt8]] = reading.uncertainTokens(of: word)
+        func isRepeated() -> Bool { words.contains { $0.folded == word.folded && $0.range != word.range } }
         for (index, target) in targets.enumerated() {
             let isExact: Bool = forms.contains(where: target.word.forms.contains)
-            let isRepeated: Bool =
-                forms.contains(where: target.isCandidate)
-                && words.lazy.filter { $0.forms[0] == forms[0] }.dropFirst().first != nil
             let probability: Double? =
-                isExact ? reading.confidence ?? 1 : target.probability(of: forms, reading, isRepeated: isRepeated)
+                isExact
+                ? reading.confidence ?? 1
+                : target.probability(of: forms, tokens: tokens, reading, isRepeated: isRepeated)
             guard let probability else { continue }
             guesses.append(Guess(range: range, target: index, probability: probability, isExact: isExact))
         }

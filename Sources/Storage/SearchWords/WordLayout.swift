@@ -18,10 +18,14 @@ package struct WordLayout {
         let range: Range<Int>
         /// 0...1; nil if nobody has measured it.
         let confidence: Double?
+        let isHandwritten: Bool
         let alternatives: [(text: String, chance: Double)]
 
-        package init(range: Range<Int>, confidence: Double?, alternatives: [(text: String, chance: Double)] = []) {
-            (self.range, self.confidence, self.alternatives) = (range, confidence, alternatives)
+        package init(
+            range: Range<Int>, confidence: Double?, isHandwritten: Bool, alternatives: [(text: String, chance: Double)]
+        ) {
+            (self.range, self.confidence) = (range, confidence)
+            (self.isHandwritten, self.alternatives) = (isHandwritten, alternatives)
         }
     }
 

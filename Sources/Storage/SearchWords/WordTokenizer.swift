@@ -88,7 +88,7 @@ private struct WordTokens: WordTaker {
         }
         for token in state?.extra?.source?(word) ?? [] {
             output.send(token[...], word.range, isColocated: true)
-            if token.first == ExtraTokens.uncertainMark { token.dropLast().withUnsafeBytes { state?.recent?.note($0) } }
+            if token.first == ExtraTokens.uncertainMark { token.withUnsafeBytes { state?.recent?.note($0) } }
         }
     }
 

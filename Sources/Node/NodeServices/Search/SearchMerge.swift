@@ -77,7 +77,8 @@ package struct SearchMerge {
             gap = .missedPages(reasons.joined(separator: "; "), hint: "use ~ on fewer whole words, or ~1 for one edit")
         }
 
-        guard hits.isEmpty else { return }
+        // A name search has tried the similar words already.
+        guard hits.isEmpty, nameVariants == nil else { return }
         let loose: String? = NearQuery.loosened(text)
         // A typing error is no misreading, so a bare `~` may not find the word that was meant.
         for query in [loose, NearQuery.withStatedLimits(loose ?? text)].compactMap(\.self) where suggestions.isEmpty {
