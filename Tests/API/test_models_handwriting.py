@@ -209,7 +209,7 @@ class AdaptTests(HandwritingTest):
         for seed in range(4):
             (self.folder / f"scans/{seed}.png").write_bytes(written(self.transcription(seed), seed)[0])
             (self.folder / f"truth/{seed}.txt").write_text("\n".join(self.transcription(seed)))
-        adapt = ("adapt", "scans", "--truth=truth", "--language=eng", "--name=own", "--quality=plain", "--workers=1", "--json")
+        adapt = ["adapt", "scans", "--truth=truth", "-l", "eng", "--name=own", "--quality=plain", "-j", "1", "--json"]
         self.assertIn(INSTALL, self.ocr(*adapt, status=1).stderr)
         shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
         report = json.loads(self.ocr(*adapt).stdout)
