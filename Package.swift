@@ -436,6 +436,7 @@ let package = Package(
             "Tests/DashboardTests",
             uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore Reports Results"),
         tests("Tests/ExternalTests", uses: "node"),
+        tests("Tests/HandwritingTests", uses: "Handwriting PageModel"),
         tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
         tests(
             "Tests/LedgerTests",

@@ -1,4 +1,4 @@
-// Which stages read a page: Tesseract as it is, the enhanced passes, and the line model
+// Which stages read a page: Tesseract as it is, the enhanced passes, and the line model or the handwriting stage
 // (docs/guides/accuracy.md#quality-levels).
 
 import CTesseract
@@ -18,8 +18,8 @@ struct Cascade {
     private static let legibleRate: Float = 0.5
     /// Nearly all handwritten pages have at least this rate, and few printed ones.
     private static let handwrittenRate: Float = 0.6
-    /// The words that are enough to tell a language.
-    private static let textWordCount: Int = 10
+    /// The detector takes many hands for Japanese or Arabic, whose models are surer of their nonsense.
+    private static let foreignRate: Float = 0.4
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -33,17 +33,15 @@ struct Cascade {
 
     /// The clockwise quarter turns that a page still needs, if most of its legible text was found in rotated lines.
     func turns(after page: Page, _ estimate: ErrorEstimate?) -> Int {
-        guard prepares, let estimate, estimate.rate < Self.legibleRate || page.isHandwritten else { return 0 }
+        guard prepares, let estimate, estimate.rate < Self.legibleRate else { return 0 }
         return page.lines.contains(where: \.isVerticalScript) ? 0 : page.lines.uprightTurns
     }
 
+    /// The same for a page that the handwriting stage has laid out, which has compared both directions itself.
+    func turns(afterWriting page: Page) -> Int { prepares ? page.lines.uprightTurns : 0 }
+
     /// Whether a detected language is checked after the page has been read, which may read it again.
     var checksLanguage: Bool { profile.quality != .plain }
-
-    /// The same for one page. The handwriting stage finds the language of a text itself.
-    func checksLanguage(of page: Page) -> Bool {
-        checksLanguage && !(page.isHandwritten && page.words.count >= Self.textWordCount)
-    }
 
     /// Whether Tesseract first reads the page as it is.
     ///
@@ -74,14 +72,17 @@ struct Cascade {
     /// Whether the handwriting stage takes the place of the line model, if it is installed.
     var allowsHandwriting: Bool { profile.needsHandwriting || profile.quality == .best }
 
-    /// Whether a page looks handwritten, and the batch was submitted without the model for that.
+    /// Whether Tesseract has read as little as it does of handwriting, in a batch without the model for that.
     func lacksHandwriting(_ estimate: ErrorEstimate?) -> Bool {
-        profile.quality == .auto && !allowsHandwriting && Self.looksHandwritten(estimate)
-            && estimate?.cause != .language
+        guard let estimate, profile.quality == .auto, !allowsHandwriting else { return false }
+        return estimate.rate >= Self.handwrittenRate && [.words, .ink, .order].contains(estimate.cause)
     }
 
-    /// Whether Tesseract has read as little of a page as it does of handwriting.
-    static func looksHandwritten(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 >= handwrittenRate }
+    /// Whether a page that was taken for another script may be Latin handwriting.
+    func doubtsScript(_ findings: PageFindings?, _ estimate: ErrorEstimate?) -> Bool {
+        guard let findings, findings.language != nil else { return false }
+        return findings.scriptConfidence < OrientationDetector.certainScript && estimate?.rate ?? 0 >= Self.foreignRate
+    }
 
     private static func exceedsTarget(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 > autoTarget }
 

@@ -17,11 +17,6 @@ struct PageJob {
     let deadline: ProcessorClock.Instant
     /// The models among which its language is chosen; none if the job names it.
     var candidates: [NamedModel] = []
-
-    /// Whether the script of a page was chosen without certainty. The detector takes many hands for Japanese or Arabic.
-    func hasGuessedScript(_ findings: PageFindings?) -> Bool {
-        !candidates.isEmpty && findings?.scriptConfidence ?? 0 < OrientationDetector.certainScript
-    }
 }
 
 /// What recognition made of the pixels of a page.
@@ -39,6 +34,8 @@ struct ScannedPage {
     var original: OriginalPage?
     /// By how much recognition has rotated the page clockwise from the way it is shown.
     let quarterTurns: Int
+    /// Whether the handwriting stage has laid it out.
+    var isWritten: Bool = false
 
     /// - Parameter layer: is given the page's rotation and skew.
     func read(layer: PageLayer) -> ReadPage {
@@ -83,34 +80,40 @@ extension Recogniser {
         _ page: inout DecodedPage, _ job: PageJob, keepsPixels: Bool = false, keepsPicture: Bool, used: (Engine) -> Void
     ) throws(Failure) -> ScannedPage {
         let shownDegrees: Double = page.inFile.leftDegrees
-        var prepared: PreparedPage = try prepare(&page, job)
-        func upright(_ page: inout DecodedPage) throws(Failure) -> ScannedPage {
-            func reading(_ page: inout DecodedPage) throws(Failure) -> ScannedPage {
-                try read(
-                    &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels,
-                    keepsPicture: keepsPicture, used: used)
-            }
-            let first: ScannedPage = try reading(&page)
-            let turns: Int = Cascade(job.profile).turns(after: first.page, first.notes.estimate)
-            guard turns != 0 else { return first }
-            try page.turn(quarterTurns: turns)
-            return try reading(&page)
+        let prepared: PreparedPage = try prepare(&page, job)
+        func reading(_ page: inout DecodedPage, _ prepared: PreparedPage) throws(Failure) -> ScannedPage {
+            try read(
+                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
+                used: used)
         }
-        var first: ScannedPage = try upright(&page)
-        guard Cascade(job.profile).checksLanguage(of: first.page) else { return first }
+        let printed: ScannedPage = try readPrint(&page, prepared, job, with: reading)
+        let whole: ScannedPage = try addHandwriting(to: printed, on: page, job)
+        let turns: Int = whole.isWritten ? Cascade(job.profile).turns(afterWriting: whole.page) : 0
+        guard turns != 0 else { return whole }
+        try page.turn(quarterTurns: turns)
+        return try addHandwriting(to: try reading(&page, prepared), on: page, job)
+    }
+
+    /// Tesseract's reading of a page, in the direction and the language that fit best.
+    private func readPrint(
+        _ page: inout DecodedPage, _ given: PreparedPage, _ job: PageJob,
+        with reading: (inout DecodedPage, PreparedPage) throws(Failure) -> ScannedPage
+    ) throws(Failure) -> ScannedPage {
+        var prepared: PreparedPage = given
+        var first: ScannedPage = try reading(&page, prepared)
+        if case let turns = Cascade(job.profile).turns(after: first.page, first.notes.estimate), turns != 0 {
+            try page.turn(quarterTurns: turns)
+            first = try reading(&page, prepared)
+        }
+        guard Cascade(job.profile).checksLanguage else { return first }
         let degrees: Double = page.inFile.leftDegrees
         do throws(Failure) {
-            let written: String? = try handwritingLanguage(for: first, job)
-            guard let other = written == nil ? try otherLanguage(for: first, on: page, job) : written else {
-                return first
-            }
+            guard let other = try otherLanguage(for: first, on: page, job) else { return first }
             prepared.language = other
             prepared.findings?.language = other
-            let second: ScannedPage = try upright(&page)
+            let second: ScannedPage = try reading(&page, prepared)
             // Only the second reading fits a page that it has turned.
-            let isBetter: Bool =
-                written == nil
-                ? second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1 : second.page.outweighs(first.page)
+            let isBetter: Bool = second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1
             return isBetter || page.inFile.leftDegrees != degrees ? second : first
         } catch {
             guard error.code == .timeout, page.inFile.leftDegrees == degrees else { throw error }
@@ -144,12 +147,7 @@ extension Recogniser {
         {
             notes.add(remark: "read at quality better, because the line model does not suit \(unsuited.name)")
         }
-        if Cascade(job.profile).lacksHandwriting(notes.estimate),
-            engine.namedModels.allSatisfy(\.properties.suitsLineModel) || job.hasGuessedScript(prepared.findings)
-        {
-            notes.estimate?.cause = .handwriting
-        }
-        if !read.page.isHandwritten, let missing = missingModel(for: read.page, prepared, job) {
+        if let missing = missingModel(for: read.page, prepared, job) {
             notes.add(remark: "page \(job.number) seems to be in \(missing), for which the batch has no model")
             notes.estimate?.cause = .language
         }

@@ -5,10 +5,14 @@
 
 import CTesseract
 import ClusterModel
+import Handwriting
 import PageFormats
 import PageModel
 
 enum ErrorModel {
+    /// The weight of the words that the handwriting stage leaves on print, beside that of the estimate before it.
+    private static let mendedShare: Float = 0.3
+
     /// Each is 0...1. The uncertainty of a word is the square of 1 less its confidence.
     enum Evidence: Int, CaseIterable {
         /// The uncertainties of numbers and of words in the dictionary, per word of the page.
@@ -41,11 +45,7 @@ enum ErrorModel {
     static func estimate(_ page: Page, facts: ocr_page, isPlain: Bool, engine: Engine) -> ErrorEstimate? {
         let words: [Word] = page.words
         guard !words.isEmpty else { return facts.has_ink ? ErrorEstimate(rate: 1, cause: .ink) : nil }
-        // The confidences of the handwriting stage are probabilities already.
-        let printed: [Word] = words.filter { $0.source != .handwriting }
-        let misread: Float = words.reduce(0) { $0 + ($1.source == .handwriting ? 1 - $1.confidence / 100 : 0) }
-        var evidence: [Evidence: Float] = printed.isEmpty ? [:] : Self.evidence(of: printed, engine: engine)
-        evidence = evidence.mapValues { $0 * (Float(printed.count) / Float(words.count)) }
+        var evidence: [Evidence: Float] = Self.evidence(of: words, engine: engine)
         let (dropped, pale) = (Float(facts.dropped_line_count), Float(facts.pale_share))
         evidence[.droppedLines] = dropped / (dropped + Float(page.lines.count))
         (evidence[.unreadInk], evidence[.paleInk]) = (facts.has_ink ? 1 : 0, pale * pale)
@@ -55,18 +55,41 @@ enum ErrorModel {
         let values: [Float] = Evidence.allCases.map { (evidence[$0, default: 0] * 10_000).rounded() / 10_000 }
         func part(_ cause: ErrorEstimate.Cause) -> Float {
             Evidence.allCases.filter { $0.cause == cause }.reduce(0) { $0 + $1.weight * values[$1.rawValue] }
-                + (cause == .words ? misread / Float(words.count) : 0)
         }
         let causes: [ErrorEstimate.Cause] = [.words, .ink, .order]
         var estimate = ErrorEstimate(
             rate: causes.reduce(0) { $0 + part($1) }, cause: causes.max { part($0) < part($1) } ?? .words,
             evidence: values)
-        if 100 - 100 * estimate.rate < PageThreshold.review.limit, !page.isHandwritten,
+        if 100 - 100 * estimate.rate < PageThreshold.review.limit,
             FunctionWords.language(of: page.text, otherThan: engine.namedModels.map(\.properties.base)) != nil
         {
             estimate.cause = .language
         }
         return estimate
+    }
+
+    /// The estimate after the handwriting stage, whose confidences are probabilities.
+    ///
+    /// - Parameter earlier: that of Tesseract's reading.
+    static func estimate(_ merged: MergedPage, earlier: ErrorEstimate?, lostShare: Float, engine: Engine)
+        -> ErrorEstimate?
+    {
+        let words: [Word] = merged.page.words
+        guard !words.isEmpty else { return earlier }
+        let printed: [Word] = words.filter { $0.source != .handwriting }
+        let parts: [Evidence: Float] = printed.isEmpty ? [:] : evidence(of: printed, engine: engine)
+        let wrongCount: Float =
+            Float(printed.count) * min(Evidence.allCases.reduce(0) { $0 + $1.weight * parts[$1, default: 0] }, 1)
+            + words.reduce(0) { $0 + ($1.source == .handwriting ? 1 - $1.confidence / 100 : 0) }
+        let misread: Float = wrongCount / Float(words.count)
+        let lineCount: Int = merged.illegibleCount + merged.page.lines.count
+        let illegible: Float = merged.isWritten ? Float(merged.illegibleCount) / Float(lineCount) : 0
+        let read = ErrorEstimate(
+            rate: illegible + (1 - illegible) * misread, cause: illegible > misread ? .ink : .words)
+        let whole: ErrorEstimate = estimate(read, lostShare: lostShare) ?? read
+        guard !merged.isWritten, let earlier else { return whole }
+        // Uncertain words were the evidence for faults of the layout too, and those remain.
+        return ErrorEstimate(rate: (1 - mendedShare) * earlier.rate + mendedShare * whole.rate, cause: earlier.cause)
     }
 
     /// The estimate for a page that has lost a share of its rows, which are assumed to be as full as the others.

@@ -3,7 +3,6 @@
 import CPageText
 import CTesseract
 import ClusterModel
-import Handwriting
 import PageModel
 
 /// What one reading of a page gave. Further passes may change it until its `model` is taken.
@@ -33,15 +32,6 @@ final class PageReading {
         (model.isVerbatim, model.endsWithBlankLine) = (elements.is_verbatim, elements.ends_with_blank_line)
         if page.has_ink { model.warnings.append(.unreadInk) }
         return withExtendedLifetime(self) { model }
-    }
-
-    /// The words after the handwriting stage. Its detector has replaced what this reading says about unread ink.
-    func adopt(_ merged: MergedPage) -> Page {
-        var words: Page = merged.page
-        guard merged.isWritten, !words.words.isEmpty else { return words }
-        (page.dropped_line_count, page.has_ink, page.pale_share) = (numericCast(merged.illegibleCount), false, 0)
-        words.warnings.removeAll { $0 == .unreadInk }
-        return words
     }
 }
 

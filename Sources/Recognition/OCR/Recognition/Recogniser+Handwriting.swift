@@ -11,55 +11,69 @@ extension Recogniser {
     /// By which factor the function words of another language must outweigh those of the page's own, and their least score.
     private static let languageLead: Double = 2
     private static let leastLanguageScore: Double = 1.5
-    /// The estimate from which another script may be Latin handwriting. Its models are surer of their nonsense.
-    private static let foreignRate: Float = 0.4
+    /// Assumed where nothing shows another.
+    private static let usualLanguage: String = "eng"
 
-    /// Whether the stage is installed for a page.
-    func readsHandwriting(_ context: PageContext) throws(Failure) -> Bool {
-        guard context.suitsLineModel, Cascade(context.profile).allowsHandwriting else { return false }
-        return try lineModel().detector != nil
+    /// Whether the stage is installed, and a job may use it.
+    func readsHandwriting(_ profile: Profile) throws(Failure) -> Bool {
+        Cascade(profile).allowsHandwriting ? try lineModel().detector != nil : false
     }
 
-    /// A language in which the stage can try a page that was taken for another script, and then read badly.
-    func handwritingLanguage(for scanned: ScannedPage, _ job: PageJob) throws(Failure) -> String? {
-        let suited: [NamedModel] = job.candidates.filter(\.properties.suitsLineModel)
-        guard Cascade(job.profile).allowsHandwriting, job.hasGuessedScript(scanned.findings),
-            scanned.notes.estimate?.rate ?? 0 >= Self.foreignRate,
-            !suited.contains(where: { $0.name == scanned.language }),
-            try lineModel().detector != nil
-        else { return nil }
-        return (suited.first { $0.name == "eng" } ?? suited.first)?.name
-    }
-
-    /// Reads the lines that `printed` lacks or is unsure of, and merges both readings.
+    /// Reads the lines that Tesseract's reading lacks or is unsure of, if the cascade goes on, and merges both readings.
     ///
-    /// - Parameter survey: of the page as it lies.
-    /// - Throws: `timeout`, `outOfMemory`, `engineError`, `languageUnavailable`.
-    func readHandwriting(
-        on page: borrowing DecodedPage, beside printed: Page, _ survey: PageSurvey, _ context: PageContext
-    ) throws(Failure) -> MergedPage {
+    /// - Throws: `outOfMemory`, `engineError`, `languageUnavailable`.
+    func addHandwriting(to printed: ScannedPage, on page: borrowing DecodedPage, _ job: PageJob) throws(Failure)
+        -> ScannedPage
+    {
+        var scanned: ScannedPage = printed
+        let (cascade, estimate) = (Cascade(job.profile), printed.notes.estimate)
+        let engine: Engine = try engine(for: printed.language, in: job.directory)
+        let isSuited: Bool = engine.namedModels.allSatisfy(\.properties.suitsLineModel)
+        guard isSuited || cascade.doubtsScript(printed.findings, estimate) else { return scanned }
+        if cascade.lacksHandwriting(estimate) { scanned.notes.estimate?.cause = .handwriting }
+        guard cascade.rereads(after: estimate), try readsHandwriting(job.profile) else { return scanned }
+        if !isSuited { scanned.page.regions = [] }
+        let models: [NamedModel] =
+            isSuited ? engine.namedModels : job.candidates.filter { $0.name == Self.usualLanguage }
+        let (merged, language): (MergedPage, String?)
+        do throws(Failure) {
+            (merged, language) = try read(page, beside: scanned, models: models, job)
+        } catch {
+            guard error.code == .timeout else { throw error }
+            scanned = printed
+            scanned.notes.add(remark: "page \(job.number): no time was left for the handwriting model")
+            return scanned
+        }
+        guard isSuited || merged.page.outweighs(printed.page) else { return printed }
+        scanned.page = merged.page
+        if merged.isWritten { scanned.adoptWriting(in: language, among: job.candidates) }
+        scanned.notes.estimate = ErrorModel.estimate(
+            merged, earlier: estimate, lostShare: page.lostShare, engine: engine)
+        return scanned
+    }
+
+    /// - Returns: also the language whose words were expected.
+    private func read(_ page: borrowing DecodedPage, beside printed: ScannedPage, models: [NamedModel], _ job: PageJob)
+        throws(Failure) -> (MergedPage, String?)
+    {
         let model: LineModel = try lineModel()
         guard let detector = model.detector else { throw Failure(.languageUnavailable, "the line detector is missing") }
-        model.recogniser.deadline = context.deadline
+        model.recogniser.deadline = job.deadline
         let reader = HandwritingReader(
             detector: detector, recogniser: model.recogniser, alphabet: model.alphabet, height: model.recogniser.height)
-        let written: WrittenPage = try reader.read(try page.raster(), beside: printed)
-        let own: String? = context.models.map(\.properties.base).first(where: model.files.wordLanguages.contains)
-        let language: String? = Self.language(of: written.greedyText, among: model.files.wordLanguages, own: own)
-        let names: [String] = [context.profile.userWords] + context.models.map(\.properties.handwrittenWords)
+        let written: WrittenPage = try reader.read(try page.raster(), beside: printed.page)
+        let listed: [String] = model.files.wordLanguages
+        // The language that Tesseract has found on handwriting is arbitrary, so it may have no list.
+        let expected: [String] = models.map(\.properties.base) + (job.candidates.isEmpty ? [] : [Self.usualLanguage])
+        let language: String? = Self.language(
+            of: written.greedyText, among: listed, own: expected.first(where: listed.contains))
+        let names: [String] = [job.profile.userWords] + models.map(\.properties.handwrittenWords)
         let words = LanguageModel(try model.lexicon(of: language), names: names.joined(separator: "\n"))
-        var merged: MergedPage = written.merged(words, rules: survey.verticalRules)
+        var merged: MergedPage = written.merged(words, rules: printed.survey?.verticalRules ?? [])
         for line in merged.page.join(merged.additions) {
             merged.page.insert(Region(box: line.box, paragraphs: [Paragraph(lines: [line])]))
         }
-        if merged.isWritten {
-            for region in merged.page.regions.indices {
-                for paragraph in merged.page.regions[region].paragraphs.indices {
-                    merged.page.regions[region].paragraphs[paragraph].language = language ?? context.language
-                }
-            }
-        }
-        return merged
+        return (merged, language)
     }
 
     /// Tesseract's choice of a language rests on words that it could not read.
@@ -71,12 +85,27 @@ extension Recogniser {
     }
 }
 
-extension Page {
-    /// Whether the handwriting stage has read most of it.
-    var isHandwritten: Bool { 2 * words.count { $0.source == .handwriting } > words.count }
+extension ScannedPage {
+    /// Replaces what Tesseract has concluded from writing that it could not read.
+    fileprivate mutating func adoptWriting(in found: String?, among candidates: [NamedModel]) {
+        guard !page.words.isEmpty else { return }
+        (isWritten, notes.remark) = (true, nil)
+        page.warnings.removeAll { $0 == .unreadInk }
+        if let found, candidates.contains(where: { $0.name == found }) {
+            findings?.language = found
+            findings?.script = "Latin"
+        }
+        for region in page.regions.indices {
+            for paragraph in page.regions[region].paragraphs.indices {
+                page.regions[region].paragraphs[paragraph].language = found ?? language
+            }
+        }
+    }
+}
 
+extension Page {
     /// Whether it has twice as many credible characters as a reading in another script, whose estimate does not compare.
-    func outweighs(_ other: Page) -> Bool { credibleCount > 2 * other.credibleCount }
+    fileprivate func outweighs(_ other: Page) -> Bool { credibleCount > 2 * other.credibleCount }
 
     private var credibleCount: Float { words.reduce(0) { $0 + Float($1.text.count) * $1.confidence / 100 } }
 }

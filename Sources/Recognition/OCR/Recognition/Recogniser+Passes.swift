@@ -7,7 +7,6 @@
 
 import CTesseract
 import ClusterModel
-import Handwriting
 import PageLayout
 import PageModel
 
@@ -105,18 +104,6 @@ extension Recogniser {
         let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
         var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
         var omission: Failure?
-        let readsHandwriting: Bool = try readsHandwriting(context)
-        // Further passes of Tesseract would take longer than this stage, and gain nothing on handwriting.
-        if readsHandwriting, Cascade.looksHandwritten(try estimate(of: best.reading, isPlain: false, context)) {
-            do throws(Failure) {
-                let merged = try readHandwriting(on: page, beside: try best.reading.model(), best.survey, context)
-                if merged.isWritten {
-                    return (best.reading.adopt(merged), best.reading, PageEnhancement(), nil, best.survey)
-                }
-            } catch {
-                guard error.code == .timeout else { throw error }
-            }
-        }
         do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
         do throws(Failure) { try tryFaded(page, context, best: &best) } catch { omission = omission ?? error }
         do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }
@@ -130,14 +117,6 @@ extension Recogniser {
             words = PageLayout.arrange(scan: words, columns: best.survey.regions, level: best.survey.level)
         }
         best.survey.restoreCurl(of: &words)
-        if readsHandwriting, cascade.rereads(after: try? estimate(of: best.reading, isPlain: false, context)) {
-            do throws(Failure) {
-                words = best.reading.adopt(try readHandwriting(on: page, beside: words, best.survey, context))
-            } catch {
-                guard error.code == .timeout else { throw error }
-                omission = omission ?? error
-            }
-        }
         let enhancement = PageEnhancement(
             scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
@@ -341,9 +320,9 @@ extension Recogniser {
     private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
         let rereads: Bool = Cascade(context.profile).rereads(
             after: try? estimate(of: best.reading, isPlain: false, context))
-        let follows: Bool = try readsHandwriting(context)
+        let leavesWords: Bool = try readsHandwriting(context.profile)
         let model: OpaquePointer? =
-            rereads && context.suitsLineModel && !follows ? try lineModel().recogniser.handle : nil
+            rereads && context.suitsLineModel && !leavesWords ? try lineModel().recogniser.handle : nil
         try withEngine(context) { engine throws(Failure) in
             let parameters = ocr_completion(
                 survey: best.survey.handle, line_model: model,
