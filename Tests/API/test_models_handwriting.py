@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import json
 import lzma
 import random
@@ -13,6 +14,7 @@ from typing import Any
 from api_nodes import Node, command, until
 from documents import tool
 from line_models import HANDWRITING, TINY, WHEEL, models_in
+from PIL import Image
 from test_models_install import ModelTest
 from unusual_typeface import model_folder
 from written_pages import DPI, LETTER, written
@@ -145,6 +147,26 @@ class ReadingTests(HandwritingTest):
         node.run("redo", "--batch=old", "--below-accuracy=90", "--quality=auto")
         node.run("wait")
         self.assert_is_read(self.rows(node, "old")[0]["text"])
+
+    def test_a_page_is_read_in_any_depth_and_direction(self) -> None:
+        shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
+        grey = Image.open(io.BytesIO(written(LETTER)[0]))
+        pages = {
+            "bitonal": grey.convert("1", dither=Image.Dither.NONE),
+            "colour": grey.convert("RGB"),
+            "palette": grey.convert("RGB").quantize(16),
+            "sideways": grey.rotate(90, expand=True),
+            "inverted": grey.rotate(180),
+        }
+        (self.folder / "scans").mkdir()
+        for name, image in pages.items():
+            image.save(self.folder / f"scans/{name}.png", dpi=(DPI, DPI))
+        self.ocr("run", "scans", "--to", "out", "--quality=auto")
+        for name in pages:
+            with self.subTest(name):
+                text = (self.folder / f"out/{name}.png.txt").read_text()
+                self.assert_is_read(text)
+                self.assertLess(text.index("brother"), text.index("river"))
 
     def test_three_nodes_make_a_pdf_whose_words_lie_on_the_writing(self) -> None:
         shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)

@@ -112,4 +112,11 @@ ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {
     return (ocr_image *)result;
 }
 
+ocr_image *ocr_image_grey_copy(const ocr_image *image) {
+    PIX *page = grey((PIX *)image);
+    PIX *result = page != NULL ? pixConvertTo8(page, 0) : NULL;
+    pixDestroy(&page);
+    return (ocr_image *)result;
+}
+
 ocr_image *ocr_image_shared(ocr_image *image) { return (ocr_image *)pixClone((PIX *)image); }

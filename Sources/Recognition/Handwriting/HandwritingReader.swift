@@ -26,9 +26,13 @@ package struct HandwritingReader<Runner: Network> {
         for turns in 0...1 {
             let along: [TextPath] = paths.filter { $0.quarterTurns % 2 == turns }
             let open: [TextPath] = along.compactMap(certain.openPart)
+            var read: [WrittenLine] = []
+            for path in open { read.append(try line(along: path, on: image)) }
             // Lines that Tesseract has read show the direction.
-            let isInverted: Bool = try turns == 1 || open.count == along.count ? areInverted(open, on: image) : false
-            for path in open { lines.append(try line(along: isInverted ? path.reversed : path, on: image)) }
+            if turns == 1 || open.count == along.count, try areInverted(read, on: image) {
+                for index in read.indices { read[index] = try line(along: open[index].reversed, on: image) }
+            }
+            lines += read
             lines += along.filter { certain.openPart(of: $0) == nil }.map { WrittenLine(path: $0, frames: []) }
         }
         return WrittenPage(lines: lines, printed: printed)
@@ -40,12 +44,11 @@ package struct HandwritingReader<Runner: Network> {
     }
 
     /// Whether the longest lines read clearly better the other way round.
-    private func areInverted(_ paths: [TextPath], on image: Raster) throws(Runner.Failure) -> Bool {
+    private func areInverted(_ lines: [WrittenLine], on image: Raster) throws(Runner.Failure) -> Bool {
         var (forward, backward): (Float, Float) = (0, 0)
-        for whole in paths.sorted(by: { $0.length > $1.length }).prefix(Sample.lineCount) {
-            let path: TextPath = whole.part(from: 0, to: min(whole.length, Sample.length * whole.thickness))
-            forward += try line(along: path, on: image).frames.legibility
-            backward += try line(along: path.reversed, on: image).frames.legibility
+        for given in lines.sorted(by: { $0.path.length > $1.path.length }).prefix(Sample.lineCount) {
+            forward += given.frames.legibility
+            backward += try line(along: given.path.reversed, on: image).frames.legibility
             if abs(forward - backward) >= Sample.clearLead { break }
         }
         return backward > Sample.invertedRatio * forward
@@ -55,8 +58,6 @@ package struct HandwritingReader<Runner: Network> {
 /// The lines that are read both ways.
 private enum Sample {
     static let lineCount: Int = 5
-    /// In thicknesses.
-    static let length: Double = 20
     /// In legible characters: the lead that ends the comparison, and the ratio that turns the lines.
     static let clearLead: Float = 5
     static let invertedRatio: Float = 1.3

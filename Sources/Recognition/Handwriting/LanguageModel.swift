@@ -34,7 +34,7 @@ package struct LanguageModel: Sendable {
         /// punctuation and of other signs, and of a change between letters and digits.
         static let number: Float = 6
         static let digit: Float = 2.3
-        static let punctuation: Float = 5
+        static let punctuation: Float = 3.5
         static let sign: Float = 8
         static let mixture: Float = 3
     }

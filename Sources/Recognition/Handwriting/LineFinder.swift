@@ -9,7 +9,7 @@ enum LineFinder {
         static let sideStep: Double = 32
         /// Small print makes the side longer, until a line has so many pixels. A small image is enlarged by this factor at most.
         static let lineHeight: Double = 10
-        static let greatestSide: Double = 1_600
+        static let greatestSide: Double = 1_280
         static let enlargement: Double = 2
         /// The probability from which a pixel is of a core, and the least mean of a core.
         static let threshold: Float = 0.3

@@ -7,7 +7,7 @@ import PageModel
 struct WrittenLine {
     private enum Limits {
         /// Below this confidence a line is noise, and below the second one of up to so many characters.
-        static let leastConfidence: Float = 0.6
+        static let leastConfidence: Float = 0.55
         static let leastShortConfidence: Float = 0.8
         static let shortLength: Int = 3
         /// The readings of a line that the search keeps.

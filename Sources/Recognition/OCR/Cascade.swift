@@ -19,7 +19,7 @@ struct Cascade {
     /// Nearly all handwritten pages have at least this rate, and few printed ones.
     private static let handwrittenRate: Float = 0.6
     /// The detector takes many hands for Japanese or Arabic, whose models are surer of their nonsense.
-    private static let foreignRate: Float = 0.4
+    private static let foreignRate: Float = 0.3
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -80,8 +80,7 @@ struct Cascade {
 
     /// Whether a page that was taken for another script may be Latin handwriting.
     func doubtsScript(_ findings: PageFindings?, _ estimate: ErrorEstimate?) -> Bool {
-        guard let findings, findings.language != nil else { return false }
-        return findings.scriptConfidence < OrientationDetector.certainScript && estimate?.rate ?? 0 >= Self.foreignRate
+        findings?.language != nil && estimate?.rate ?? 0 >= Self.foreignRate
     }
 
     private static func exceedsTarget(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 > autoTarget }

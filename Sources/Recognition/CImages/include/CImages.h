@@ -148,8 +148,10 @@ ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right)
 // weighed by its height. 0 where there are too few.
 int ocr_image_letter_height(const ocr_image *image);
 bool ocr_image_is_two_valued(const ocr_image *image);
-// A copy of `image` in grey, scaled; null if out of memory.
+// A copy of `image` in grey, scaled; null if out of memory. A bitonal one stays bitonal at scale 1.
 ocr_image *ocr_image_prepared(const ocr_image *image, float scale);
+// A copy with one byte for each pixel, as `ocr_image_grey` makes it; null if out of memory.
+ocr_image *ocr_image_grey_copy(const ocr_image *image);
 // The same pixels once more, to be freed on their own.
 ocr_image *ocr_image_shared(ocr_image *image);
 

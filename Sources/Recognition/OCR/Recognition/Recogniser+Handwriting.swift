@@ -104,15 +104,18 @@ extension ScannedPage {
 }
 
 extension Page {
-    /// Whether it has twice as many credible characters as a reading in another script, whose estimate does not compare.
-    fileprivate func outweighs(_ other: Page) -> Bool { credibleCount > 2 * other.credibleCount }
+    /// Fraktur gives both readings about the same weight, and other scripts leave the Latin one half as much.
+    private static let latinLead: Float = 1.25
 
-    private var credibleCount: Float { words.reduce(0) { $0 + Float($1.text.count) * $1.confidence / 100 } }
+    /// Whether it has clearly more credible characters than a reading in another script, whose estimate does not compare.
+    fileprivate func outweighs(_ other: Page) -> Bool { weight > Self.latinLead * other.weight }
+
+    private var weight: Float { words.reduce(0) { $0 + Float($1.text.count) * $1.confidence * $1.confidence } }
 }
 
 extension DecodedPage {
     fileprivate func raster() throws(Failure) -> Raster {
-        guard let grey = image.flatMap({ ocr_image_prepared($0, 1) }) else {
+        guard let grey = image.flatMap({ ocr_image_grey_copy($0) }) else {
             throw Failure(.outOfMemory, "no memory for a copy of the page")
         }
         defer { ocr_image_free(grey) }
