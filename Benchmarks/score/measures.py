@@ -46,6 +46,7 @@ class PageScore:
     reading: Reading
     found: Share
     lost: Counter[str]
+    numbers: Share
     visible: Share
     noise: list[str]
     character_errors: Share
@@ -88,6 +89,12 @@ def character_errors(text: str, transcription: str) -> Share:
     return Share(min(len(expected), edit_distance(expected, characters(text))), len(expected))
 
 
+def numbers_found(text: str, transcription: str) -> Share:
+    """The runs of digits of a transcription that a text has too."""
+    expected, read = (Counter(re.findall(r"\d+", one)) for one in (transcription, text))
+    return Share((expected & read).total(), expected.total())
+
+
 def score_page(reading: Reading, reference: Reference) -> PageScore:
     """All measures of a reading."""
     read = spellings(reading.text)
@@ -97,6 +104,7 @@ def score_page(reading: Reading, reference: Reference) -> PageScore:
         reading=reading,
         found=Share(required - lost.total(), required),
         lost=lost,
+        numbers=numbers_found(reading.text, reference.transcription),
         visible=Share((reference.visible & read).total(), reference.visible.total()),
         noise=noise(reading.text, reference.allowed),
         character_errors=character_errors(reading.text, reference.transcription),

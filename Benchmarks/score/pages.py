@@ -9,7 +9,7 @@ from pathlib import Path
 from fetch_pages import Source
 from harness import Unavailable
 
-SCAN_KINDS = ("archive", "books", "columns", "registers", "handwriting")
+SCAN_KINDS = ("archive", "books", "columns", "registers", "handwriting", "mixed")
 PDF_KINDS = ("pdf", "pdf-layer")
 TUNING, HELD_OUT = SPLITS = ("tuning", "held-out")
 

@@ -31,6 +31,7 @@ def summary(scores: Sequence[PageScore], pdftotext_seconds: float | None) -> dic
     is_pdf = pdftotext_seconds is not None
     return {
         "words %": percent(mean(score.found for score in scores), 2),
+        "numbers %": percent(Share(*map(sum, zip(*(score.numbers for score in scores), strict=True))).ratio),
         "visible %": percent(mean(score.visible for score in scores), 2),
         "CER %": percent(mean(score.character_errors for score in scores)),
         "order %": percent(mean(score.order for score in scores), 2),

@@ -8,7 +8,7 @@ import NativeText
 import PageModel
 
 extension Recogniser {
-    /// By which factor the function words of another language must outweigh those of the page's own, and their least score.
+    /// By which factor the function words of another language must outweigh those of a named one, and their least score.
     private static let languageLead: Double = 2
     private static let leastLanguageScore: Double = 1.5
     /// Assumed where nothing shows another.
@@ -66,7 +66,8 @@ extension Recogniser {
         // The language that Tesseract has found on handwriting is arbitrary, so it may have no list.
         let expected: [String] = models.map(\.properties.base) + (job.candidates.isEmpty ? [] : [Self.usualLanguage])
         let language: String? = Self.language(
-            of: written.greedyText, among: listed, own: expected.first(where: listed.contains))
+            of: written.greedyText, among: listed, own: expected.first(where: listed.contains),
+            lead: job.candidates.isEmpty ? Self.languageLead : 1)
         let names: [String] = [job.profile.userWords] + models.map(\.properties.handwrittenWords)
         let words = LanguageModel(try model.lexicon(of: language), names: names.joined(separator: "\n"))
         var merged: MergedPage = written.merged(words, rules: printed.survey?.verticalRules ?? [])
@@ -77,10 +78,10 @@ extension Recogniser {
     }
 
     /// Tesseract's choice of a language rests on words that it could not read.
-    private static func language(of text: String, among languages: [String], own: String?) -> String? {
+    private static func language(of text: String, among languages: [String], own: String?, lead: Double) -> String? {
         let scores: [(language: String, score: Double)] = Array(
             zip(languages, FunctionWords.scores(of: text, among: languages, countsRepeats: false)))
-        let least: Double = max(leastLanguageScore, languageLead * (scores.first { $0.language == own }?.score ?? 0))
+        let least: Double = max(leastLanguageScore, lead * (scores.first { $0.language == own }?.score ?? 0))
         return scores.filter { $0.score >= least }.max { $0.score < $1.score }?.language ?? own
     }
 }
