@@ -25,6 +25,13 @@ struct WrittenPageTests {
         #expect(desk.read().page.lines.map(\.quarterTurns) == [2, 2])
     }
 
+    @Test mutating func `lines that a stroke joins are read apart`() {
+        desk.write("Smith was born", y: 100)
+        desk.write("Smith was sold", y: 132)
+        desk.write(" ", x: 32 + 5 * Desk.pitch, y: 116)
+        #expect(desk.lines == ["Smith was born", "Smith was sold"])
+    }
+
     @Test mutating func `facing pages are read one after the other`() {
         for row in 0..<5 {
             desk.write("the left page says \(row)", x: 16, y: 60 + 50 * row)

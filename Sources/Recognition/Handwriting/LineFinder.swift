@@ -14,6 +14,9 @@ enum LineFinder {
         /// The probability from which a pixel is of a core, and the least mean of a core.
         static let threshold: Float = 0.3
         static let leastScore: Float = 0.5
+        /// Lines touch if this share of a core's columns has more than one. A column of so many thicknesses joins them.
+        static let branchedShare: Double = 0.1
+        static let bridgeDepth: Double = 1.7
         /// Pixels of the smallest core.
         static let leastArea: Int = 16
         /// A page with more lines is a picture or a map. Its longest ones are read.
@@ -31,8 +34,8 @@ enum LineFinder {
     /// The paths of the lines, from left to right or from top to bottom.
     ///
     /// - Parameter lineHeight: of the page's print, in pixels, if it has any.
-    static func paths<Detector: Network>(on page: Raster, detector: Detector, lineHeight: Double?) throws(Detector
-        .Failure) -> [TextPath]
+    static func paths<Detector: Network>(on page: Raster, detector: Detector, lineHeight: Double?)
+        throws(Detector.Failure) -> [TextPath]
     {
         let longest = Double(max(page.width, page.height))
         let wanted: Double = lineHeight.map { longest * Limits.lineHeight / $0 } ?? 0
@@ -50,7 +53,7 @@ enum LineFinder {
         if let fold = fold(in: map, width: width) {
             for row in 0..<height { map[row * width + fold] = 0 }
         }
-        let cores: [[SIMD2<Int>]] = cores(in: &map, width: width).sorted { $0.count > $1.count }
+        let cores: [[SIMD2<Int>]] = cores(in: &map, width: width).flatMap(separated).sorted { $0.count > $1.count }
         return cores.prefix(Limits.lineCount).compactMap { path(of: $0, step: step) }
     }
 
@@ -90,6 +93,24 @@ enum LineFinder {
             cores.append(members.map { SIMD2($0 % width, $0 / width) })
         }
         return cores
+    }
+
+    /// Divides a core in which lines touch, by removing the columns that join them.
+    private static func separated(_ core: [SIMD2<Int>]) -> [[SIMD2<Int>]] {
+        let (low, high) = (core.reduce(core[0], pointwiseMin), core.reduce(core[0], pointwiseMax))
+        let (width, height) = (high.x - low.x + 1, high.y - low.y + 1)
+        guard width > height else { return [core] }
+        var map = [Float](repeating: 0, count: width * height)
+        for pixel in core { map[(pixel.y - low.y) * width + pixel.x - low.x] = 1 }
+        let runs: [[Range<Int>]] = (0..<width).map { column in (0..<height).split { map[$0 * width + column] == 0 } }
+        guard Double(runs.count { $0.count > 1 }) > Limits.branchedShare * Double(width) else { return [core] }
+        let thickness: Double = runs.joined().map { Double($0.count) }.median
+        for column in runs.indices {
+            for run in runs[column] where Double(run.count) > Limits.bridgeDepth * thickness {
+                for row in run { map[row * width + column] = 0 }
+            }
+        }
+        return cores(in: &map, width: width).map { part in part.map { $0 &+ low } }
     }
 
     /// - Parameter step: pixels of the page for one of the core.
