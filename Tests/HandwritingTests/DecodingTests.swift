@@ -2,12 +2,13 @@
 
 import Handwriting
 import PageModel
+import TestHarness
 import Testing
 
-struct DecodingTests {
-    private func desk(_ text: String, _ doubts: [Character: [Character: Float]]) -> Desk {
+@Suite(.computes) struct DecodingTests {
+    private func desk(_ text: String, _ confusions: [Character: [Character: Float]]) -> Desk {
         var desk = Desk()
-        desk.doubts = doubts
+        desk.confusions = confusions
         desk.write(text, y: 100)
         return desk
     }
@@ -35,8 +36,8 @@ struct DecodingTests {
     }
 
     @Test func `a number is not replaced by a word that resembles it`() {
-        let doubts: [Character: [Character: Float]] = ["#": ["1": 0.55, "i": 0.45], "$": ["7": 0.55, "n": 0.45]]
-        #expect(desk("born #$ and died", doubts).lines == ["born 17 and died"])
+        let confusions: [Character: [Character: Float]] = ["#": ["1": 0.55, "i": 0.45], "$": ["7": 0.55, "n": 0.45]]
+        #expect(desk("born #$ and died", confusions).lines == ["born 17 and died"])
     }
 
     @Test func `a digit within a word is left to the language model`() {

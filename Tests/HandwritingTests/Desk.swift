@@ -9,7 +9,7 @@ struct GreyNetwork: Network {
 
     var isDetector = false
     /// What some characters resemble. All others are read with certainty.
-    var doubts: [Character: [Character: Float]] = [:]
+    var confusions: [Character: [Character: Float]] = [:]
     /// Told the size of each input.
     var seen: (Int, Int) -> Void = { _, _ in }
 
@@ -29,7 +29,9 @@ struct GreyNetwork: Network {
                 return [1] + frame.dropFirst()
             }
             let character = Character(UnicodeScalar(level))
-            for (other, chance) in doubts[character] ?? [character: 1] { frame[Int(other.asciiValue!) - 31] = chance }
+            for (other, chance) in confusions[character] ?? [character: 1] {
+                frame[Int(other.asciiValue!) - 31] = chance
+            }
             return frame
         }
     }
@@ -40,7 +42,7 @@ struct Desk {
     static let (width, height, pitch, thickness) = (736, 544, 16, 16)
 
     private var pixels = [UInt8](repeating: 255, count: width * height)
-    var doubts: [Character: [Character: Float]] = [:]
+    var confusions: [Character: [Character: Float]] = [:]
     var words = "the\nand\nsmith\nborn\ndied\nwas\nin\nsold\n"
     var pairs = ""
     var names = ""
@@ -77,7 +79,7 @@ struct Desk {
 
     func read(height: Int = 48, seen: @escaping (Int, Int) -> Void = { _, _ in }) -> MergedPage {
         let reader = HandwritingReader(
-            detector: GreyNetwork(isDetector: true), recogniser: GreyNetwork(doubts: doubts, seen: seen),
+            detector: GreyNetwork(isDetector: true), recogniser: GreyNetwork(confusions: confusions, seen: seen),
             alphabet: Alphabet(GreyNetwork.characters), height: height)
         let model = LanguageModel(Lexicon(words: Array(words.utf8), pairs: Array(pairs.utf8)), names: names)
         let page = Raster(width: Self.width, height: Self.height, pixels: pixels)

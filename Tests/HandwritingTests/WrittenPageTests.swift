@@ -2,9 +2,10 @@
 
 import Handwriting
 import PageModel
+import TestHarness
 import Testing
 
-struct WrittenPageTests {
+@Suite(.computes) struct WrittenPageTests {
     private var desk = Desk()
 
     @Test(arguments: [32, 48, 64]) mutating func `words lie on a sloping line at any input height`(height: Int) throws {

@@ -66,4 +66,18 @@ import Testing
         page.page.warnings = []
         #expect(StoredPage(decoding: Array(try Data(contentsOf: file)), text: page.page.text) == page)
     }
+
+    @Test func `version 2 decodes handwritten words and their alternatives`() throws {
+        let file = URL(filePath: #filePath).appending(path: "../../Fixtures/releases/page-model-2.bin").standardized
+        var page = SamplePages.random(seed: 2)
+        page.page.changeLines {
+            $0.words[0].source = .handwriting
+            $0.words[0].alternatives = [.init(text: "peer", confidence: 12), .init(text: "Grüße", confidence: 3)]
+        }
+        let bytes = try #require(page.encode(text: page.page.text) as [UInt8]?)
+        #expect(page.page.lines.allSatisfy { $0.words[0].alternatives.map(\.text) == ["peer", "Grüße"] })
+        for stored in [bytes, Array(try Data(contentsOf: file))] {
+            #expect(StoredPage(decoding: stored, text: page.page.text) == page)
+        }
+    }
 }

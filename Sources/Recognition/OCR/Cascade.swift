@@ -79,7 +79,7 @@ struct Cascade {
     }
 
     /// Whether a page that was taken for another script may be Latin handwriting.
-    func doubtsScript(_ findings: PageFindings?, _ estimate: ErrorEstimate?) -> Bool {
+    func suspectsScript(_ findings: PageFindings?, _ estimate: ErrorEstimate?) -> Bool {
         findings?.language != nil && estimate?.rate ?? 0 >= Self.foreignRate
     }
 

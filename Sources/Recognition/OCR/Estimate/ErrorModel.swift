@@ -11,7 +11,7 @@ import PageModel
 
 enum ErrorModel {
     /// The weight of the words that the handwriting stage leaves on print, beside that of the estimate before it.
-    private static let mendedShare: Float = 0.3
+    private static let repairedShare: Float = 0.3
 
     /// Each is 0...1. The uncertainty of a word is the square of 1 less its confidence.
     enum Evidence: Int, CaseIterable {
@@ -89,7 +89,8 @@ enum ErrorModel {
         let whole: ErrorEstimate = estimate(read, lostShare: lostShare) ?? read
         guard !merged.isWritten, let earlier else { return whole }
         // Uncertain words were the evidence for faults of the layout too, and those remain.
-        return ErrorEstimate(rate: (1 - mendedShare) * earlier.rate + mendedShare * whole.rate, cause: earlier.cause)
+        return ErrorEstimate(
+            rate: (1 - repairedShare) * earlier.rate + repairedShare * whole.rate, cause: earlier.cause)
     }
 
     /// The estimate for a page that has lost a share of its rows, which are assumed to be as full as the others.

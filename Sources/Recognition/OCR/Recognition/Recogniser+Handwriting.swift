@@ -29,7 +29,7 @@ extension Recogniser {
         let (cascade, estimate) = (Cascade(job.profile), printed.notes.estimate)
         let engine: Engine = try engine(for: printed.language, in: job.directory)
         let isSuited: Bool = engine.namedModels.allSatisfy(\.properties.suitsLineModel)
-        guard isSuited || cascade.doubtsScript(printed.findings, estimate) else { return scanned }
+        guard isSuited || cascade.suspectsScript(printed.findings, estimate) else { return scanned }
         if cascade.lacksHandwriting(estimate) { scanned.notes.estimate?.cause = .handwriting }
         guard cascade.rereads(after: estimate), try readsHandwriting(job.profile) else { return scanned }
         if !isSuited { scanned.page.regions = [] }
