@@ -168,6 +168,25 @@ class ReadingTests(HandwritingTest):
                 self.assert_is_read(text)
                 self.assertLess(text.index("brother"), text.index("river"))
 
+    def read(self, *arguments: str | Path) -> Any:
+        return json.loads(self.ocr("run", *arguments, "--quality=auto", "--format=jsonl").stdout)
+
+    def test_the_pdf_of_a_sloping_hand_has_whole_words_and_does_not_confirm_itself(self) -> None:
+        shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
+        Image.open(io.BytesIO(written([*LETTER[:2], "brothor remein nigth hause"], slope=0.04)[0])).save(self.page)
+        first = self.read(self.page)
+        self.ocr("run", self.page, "--quality=auto", "-o", "own.pdf")
+        extracted = tool("pdftotext", self.folder / "own.pdf", "-").decode()
+        self.assertEqual(sorted(extracted.split()), sorted(first["text"].split()))
+        self.assertGreater(self.read("own.pdf")["estimate"]["word_errors"], 0.8 * first["estimate"]["word_errors"])
+
+    def test_a_whitelist_is_obeyed_and_a_further_script_does_not_prevent_reading(self) -> None:
+        shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
+        self.page.write_bytes(written(LETTER)[0])
+        self.assertRegex(self.read(self.page, "-c", "tessedit_char_whitelist=0123456789")["text"], r"\A[\d\s]*\Z")
+        (self.tessdata / "heb.traineddata").symlink_to(next(Path("/usr/share").glob("tesser*/**/heb.traineddata")))
+        self.assert_is_read(self.read(self.page, "--language=eng+heb")["text"])
+
     def test_three_nodes_make_a_pdf_whose_words_lie_on_the_writing(self) -> None:
         shutil.copytree(self.source(FILES), self.models / "lines", symlinks=True)
         first = self.member("first", self.models)

@@ -42,7 +42,7 @@ def word_image(text: str, generator: random.Random) -> Image.Image:
     return image.transform(image.size, Image.Transform.AFFINE, shear, Image.Resampling.BILINEAR)
 
 
-def written(lines: list[str], seed: int = 0) -> tuple[bytes, list[Written]]:
+def written(lines: list[str], seed: int = 0, slope: float = 0) -> tuple[bytes, list[Written]]:
     """A PNG of wavy lines, and where its words are."""
     generator = random.Random(seed)
     page = Image.new("L", (WIDTH, LEADING * len(lines) + 2 * MARGIN), 235)
@@ -52,7 +52,7 @@ def written(lines: list[str], seed: int = 0) -> tuple[bytes, list[Written]]:
         for text in line.split():
             ink = word_image(text, generator)
             left, top, right, bottom = ink.getbbox() or (0, 0, 0, 0)
-            y = MARGIN + LEADING * row + round(7 * math.sin(phase + x / 150))
+            y = MARGIN + LEADING * row + round(7 * math.sin(phase + x / 150) + slope * (x - WIDTH / 2))
             page.paste(40, (x - left, y), ink)
             words.append(Written(text, x, y + top, x + right - left, y + bottom))
             x += right - left + generator.randrange(18, 30)

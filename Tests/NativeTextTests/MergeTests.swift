@@ -60,6 +60,15 @@ import Testing
         #expect(merge.page.words.count == 10)
     }
 
+    @Test func `a layer of nonsense neither corrects nor confirms handwriting`() {
+        let merge = LayerMerge(
+            reading: page(line("dear:40 trustees:60 harbour:60", .handwriting)),
+            layer: [line("dean trustees ,x", .ocrLayer)], prefersLayer: false,
+            model: .model(Self.sentence + " dear dean")
+        ) { _, _ in true }
+        #expect(merge.page.words.map(\.text) == ["dear", "trustees", "harbour"] && merge.counts.resolvedShare == 0)
+    }
+
     @Test func `a word that was not read is added only if the scan shows it`() {
         #expect(merged("_ today", "1841762 today").end == "1841762 today")
         #expect(merged("_ today", "1841762 today", isShown: false).end == "today")

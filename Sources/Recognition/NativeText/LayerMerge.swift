@@ -150,14 +150,16 @@ package struct LayerMerge {
             return count >= min(Rules.reliableCount, max(Int(Rules.confirmedShare * Double(layer.count)), 1))
         }
 
-        /// The layer may be from the same engine, so that it confirms no implausible reading.
+        /// The layer may be from the same engine, so that it confirms no implausible reading, and no handwritten word:
+        /// those are plausible even if they are wrong.
         func resolvedShare(changed: Set<Int>, _ model: ModelKnowledge) -> Float {
             var (resolved, all): (Float, Float) = (0, 1)
             for (index, word) in read.enumerated() {
                 let isCredible = word.confidence >= Evidence.confident || model.knows(word.text)
                 let isConfirmed = isCredible && claims[index].contains { layer[$0].text.core == word.text.core }
                 all += 100 - word.confidence
-                if isConfirmed || changed.contains(index) { resolved += 100 - word.confidence }
+                guard word.source != .handwriting, isConfirmed || changed.contains(index) else { continue }
+                resolved += 100 - word.confidence
             }
             return resolved / all
         }
@@ -226,6 +228,10 @@ package struct LayerMerge {
         // A layer may lie beside the words of its scan.
         let isReadElsewhere = near.isEmpty && pairs.strayKeys.contains(own)
         guard !near.contains(where: { $0.text == word.text }), !isReadElsewhere else { return .agreed }
+        // What an engine for print has made of handwriting is nonsense, even where that is a word.
+        if !pairs.isReliable, near.contains(where: { $0.source == .handwriting }) {
+            return own == other ? .agreed : .differing
+        }
         let confidence = near.map(\.confidence).max() ?? 0
         // A reading that the layer has elsewhere is a word of this text, however uncertain.
         let isVouchedFor = near.contains { pairs.layerKeys.contains($0.text.foldedLetters) }

@@ -70,17 +70,27 @@ struct Cascade {
     }
 
     /// Whether the handwriting stage takes the place of the line model, if it is installed.
-    var allowsHandwriting: Bool { profile.needsHandwriting || profile.quality == .best }
+    var allowsHandwriting: Bool { !limitsCharacters && (profile.needsHandwriting || profile.quality == .best) }
+
+    /// Only Tesseract obeys these lists.
+    private var limitsCharacters: Bool {
+        TesseractVariables.pairs(in: profile.variables).contains {
+            ["tessedit_char_whitelist", "tessedit_char_blacklist"].contains($0.name) && !$0.value.isEmpty
+        }
+    }
 
     /// Whether Tesseract has read as little as it does of handwriting, in a batch without the model for that.
     func lacksHandwriting(_ estimate: ErrorEstimate?) -> Bool {
-        guard let estimate, profile.quality == .auto, !allowsHandwriting else { return false }
+        guard let estimate, profile.quality == .auto, !profile.needsHandwriting, !limitsCharacters else { return false }
         return estimate.rate >= Self.handwrittenRate && [.words, .ink, .order].contains(estimate.cause)
     }
 
-    /// Whether a page that was taken for another script may be Latin handwriting.
-    func suspectsScript(_ findings: PageFindings?, _ estimate: ErrorEstimate?) -> Bool {
-        findings?.language != nil && estimate?.rate ?? 0 >= Self.foreignRate
+    /// Whether a page that the models of another script have read may be Latin handwriting.
+    static func suspectsScript(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 >= foreignRate }
+
+    /// Whether the stage has only made Latin words of a script that no model reads.
+    static func isInvented(_ estimate: ErrorEstimate?, after earlier: ErrorEstimate?) -> Bool {
+        earlier?.cause == .language && estimate?.rate ?? 1 >= legibleRate
     }
 
     private static func exceedsTarget(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 > autoTarget }

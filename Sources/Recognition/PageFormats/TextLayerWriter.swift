@@ -25,6 +25,8 @@ struct TextLayerWriter {
     private let along: PagePoint
     private let size: Double
     private var runs: [Run] = []
+    /// Whether each word stands level at its own height. Poppler breaks the large words of a sloping hand into letters.
+    private var isStepped: Bool = false
 
     /// PDF operators in one line, in the pixels that `placement` leads to. Words that the PDF has already are left out.
     static func operators(_ page: Page, in placement: PagePlacement) -> Markup {
@@ -49,7 +51,9 @@ struct TextLayerWriter {
             along = PagePoint(x: 0, y: 1)
             return
         }
-        let (x, y): (Double, Double) = (line.end.x - line.start.x, line.end.y - line.start.y)
+        var (x, y): (Double, Double) = (line.end.x - line.start.x, line.end.y - line.start.y)
+        isStepped = 2 * line.words.count { $0.source == .handwriting } > line.words.count
+        if isStepped { (x, y) = abs(x) >= abs(y) ? (x, 0) : (0, y) }
         let length: Double = (x * x + y * y).squareRoot()
         let thickness: Double = min(line.box.width, line.box.height)
         (origin, along) = (line.start, length > 0 ? PagePoint(x: x / length, y: y / length) : PagePoint(x: 1, y: 0))
@@ -96,7 +100,7 @@ struct TextLayerWriter {
     private var unstacked: [TextLayerWriter] {
         let sorted: [Run] = runs.sorted { $0.begin < $1.begin }
         func isStackedWithNext(_ index: Int) -> Bool {
-            guard index >= 0, index + 1 < sorted.count else { return false }
+            guard !isStepped, index >= 0, index + 1 < sorted.count else { return false }
             let (run, next): (Run, Run) = (sorted[index], sorted[index + 1])
             return next.begin < run.end && 2 * abs(run.depth - next.depth) > size
         }
@@ -123,20 +127,21 @@ struct TextLayerWriter {
         let size: Double = size.rounded()
         text += "\(toPage.then(placement.map(at: toPage.point(middle, 0))), decimals: 3) Tm "
         text += "/OCRLayer \(size, decimals: 0) Tf "
-        var position: Double = 0
-        func show(_ codes: [UInt16], from begin: Double, to end: Double) {
+        var (position, rise): (Double, Double) = (0, 0)
+        func show(_ codes: [UInt16], from begin: Double, to end: Double, at height: Double) {
             let (begin, natural): (Double, Double) = (begin.rounded(), size / 2 * Double(codes.count))
             let stretch: Double = (1_000 * max(end - begin, 1) / natural).rounded() / 10
-            text += "\(begin - position, decimals: 0) 0 Td \(stretch, decimals: 1) Tz<"
+            text += "\(begin - position, decimals: 0) \(height - rise, decimals: 0) Td \(stretch, decimals: 1) Tz<"
             for code in codes { text.appendInterpolation(hex: code) }
             text += ">Tj "
-            position = begin
+            (position, rise) = (begin, height)
         }
         for (index, run) in runs.enumerated() {
             let next: Double? = index + 1 < runs.count ? runs[index + 1].begin : nil
             let end: Double = max(min(run.end, next.map { $0 - Self.leastGap * size } ?? run.end), run.begin + 1)
-            show(run.codes, from: run.begin, to: end)
-            if let next { show([0x20], from: end, to: next) }
+            let height: Double = isStepped ? -(run.depth + Self.middleRise * size).rounded() : 0
+            show(run.codes, from: run.begin, to: end, at: height)
+            if let next { show([0x20], from: end, to: next, at: height) }
         }
     }
 }

@@ -28,13 +28,15 @@ extension Recogniser {
         var scanned: ScannedPage = printed
         let (cascade, estimate) = (Cascade(job.profile), printed.notes.estimate)
         let engine: Engine = try engine(for: printed.language, in: job.directory)
-        let isSuited: Bool = engine.namedModels.allSatisfy(\.properties.suitsLineModel)
-        guard isSuited || cascade.suspectsScript(printed.findings, estimate) else { return scanned }
+        let named: [NamedModel] = engine.namedModels.filter(\.properties.suitsLineModel)
+        let isSuited: Bool = named.count == engine.namedModels.count
+        let mayBeLatin: Bool = !named.isEmpty || job.candidates.contains(where: \.properties.suitsLineModel)
+        guard isSuited || mayBeLatin && Cascade.suspectsScript(estimate) else { return scanned }
         if cascade.lacksHandwriting(estimate) { scanned.notes.estimate?.cause = .handwriting }
         guard cascade.rereads(after: estimate), try readsHandwriting(job.profile) else { return scanned }
         if !isSuited { scanned.page.regions = [] }
         let models: [NamedModel] =
-            isSuited ? engine.namedModels : job.candidates.filter { $0.name == Self.usualLanguage }
+            named.isEmpty ? job.candidates.filter { $0.name == Self.usualLanguage } : named
         let (merged, language): (MergedPage, String?)
         do throws(Failure) {
             (merged, language) = try read(page, beside: scanned, models: models, job)
@@ -49,7 +51,7 @@ extension Recogniser {
         if merged.isWritten { scanned.adoptWriting(in: language, among: job.candidates) }
         scanned.notes.estimate = ErrorModel.estimate(
             merged, earlier: estimate, lostShare: page.lostShare, engine: engine)
-        return scanned
+        return Cascade.isInvented(scanned.notes.estimate, after: estimate) ? printed : scanned
     }
 
     /// - Returns: also the language whose words were expected.
