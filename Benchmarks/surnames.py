@@ -31,7 +31,7 @@ SETS = ("corpus-archive", "corpus-columns", "corpus-registers")
 # A page is a list of names if so many of its lines, and this share of them, begin with a surname.
 LEAST_NAMES = 10
 LEAST_SHARE = 0.2
-QUALITIES = ("plain", "better", "auto")
+QUALITIES = ("plain", "better")
 HIT_LIMIT = 500
 SURNAME = re.compile(r"^[\d\s]*(?:(?:Hr|[A-Z]|v)\.? +)*([A-ZÄÖÜ][^\W\d_]{2,}),", re.MULTILINE)
 CAPITALISED = re.compile(r"\b[A-ZÉ][a-zà-ÿ]{3,}\b")
@@ -112,18 +112,6 @@ def recognise(node: Node, pages: list[Image], quality: str) -> None:
     node.command("wait", "--batch", quality, limit_seconds=node.settings.limit_seconds)
 
 
-def install_handwriting(node: Node, pages: list[Image]) -> Path:
-    """Gives a node the handwriting model, and returns its `model_dir`."""
-    models = node.folder / "models"
-    if installed := os.environ.get("BENCH_MODEL_DIR"):
-        shutil.copytree(installed, models, dirs_exist_ok=True)
-    else:
-        languages = sorted({page.language for page in pages} - {"frk"})
-        node.command("models", "install", "handwriting", *languages, limit_seconds=900)
-    node.restart()
-    return models
-
-
 def measure_lists(settings: Settings, report: Report) -> None:
     tessdata = tessdata_folder()
     sets = name_pages(settings, installed_languages(tessdata))
@@ -132,10 +120,8 @@ def measure_lists(settings: Settings, report: Report) -> None:
         report.notes.append("names: no transcribed lists of names; run Benchmarks/fetch_pages.py, or set BENCH_NAMES")
         return
     port = free_port()
-    with Node(settings, settings.cores, tessdata, web_port=port, has_own_models=True) as node:
+    with Node(settings, settings.cores, tessdata, web_port=port) as node:
         for quality in QUALITIES:
-            if quality == "auto":
-                install_handwriting(node, list(names))
             recognise(node, list(names), quality)
             add_tallies(report, port, quality, sets, names)
 
@@ -172,7 +158,13 @@ def measure_handwriting(settings: Settings, report: Report) -> None:
     images = load_images(replace(settings, corpus=folder), installed_languages(tessdata), "names")[1]
     pages = [page for page in images if page.truth]
     with Node(settings, settings.cores, tessdata, web_port=port, has_own_models=True) as node:
-        models = install_handwriting(node, pages)
+        models = node.folder / "models"
+        if installed := os.environ.get("BENCH_MODEL_DIR"):
+            shutil.copytree(installed, models, dirs_exist_ok=True)
+        else:
+            languages = sorted({page.language for page in pages})
+            node.command("models", "install", "handwriting", *languages, limit_seconds=900)
+        node.restart()
         recognise(node, pages, "auto")
         names = rare_names(pages, models)
         # Each split is a collection of its own, so that the tuning pages have no effect on the others' result.
