@@ -11,10 +11,11 @@ import shutil
 from pathlib import Path
 from typing import Any
 
+from PIL import Image
+
 from api_nodes import Node, command, until
 from documents import tool
 from line_models import HANDWRITING, TINY, WHEEL, models_in
-from PIL import Image
 from test_models_install import ModelTest
 from unusual_typeface import model_folder
 from written_pages import DPI, LETTER, written
