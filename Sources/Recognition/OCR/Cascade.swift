@@ -20,6 +20,10 @@ struct Cascade {
     private static let handwrittenRate: Float = 0.6
     /// The detector takes many hands for Japanese or Arabic, whose models are surer of their nonsense.
     private static let foreignRate: Float = 0.3
+    /// So many words of this confidence and length prove the script. A letterhead has fewer.
+    private static let provingCount: Int = 50
+    private static let provingConfidence: Float = 85
+    private static let provingLength: Int = 4
     /// So many lines with a gap of so many line heights may be a table, whose cells only the enhanced passes find.
     private static let tableLineCount: Int = 3
     private static let cellGap: Double = 2
@@ -86,7 +90,10 @@ struct Cascade {
     }
 
     /// Whether a page that the models of another script have read may be Latin handwriting.
-    static func suspectsScript(_ estimate: ErrorEstimate?) -> Bool { estimate?.rate ?? 0 >= foreignRate }
+    static func suspectsScript(of page: Page, _ estimate: ErrorEstimate?) -> Bool {
+        let count: Int = page.words.count { $0.confidence >= provingConfidence && $0.text.count >= provingLength }
+        return estimate?.rate ?? 0 >= foreignRate && count < provingCount
+    }
 
     /// Whether the stage has only made Latin words of a script that no model reads.
     static func isInvented(_ estimate: ErrorEstimate?, after earlier: ErrorEstimate?) -> Bool {

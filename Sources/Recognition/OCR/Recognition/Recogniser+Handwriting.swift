@@ -31,7 +31,7 @@ extension Recogniser {
         let named: [NamedModel] = engine.namedModels.filter(\.properties.suitsLineModel)
         let isSuited: Bool = named.count == engine.namedModels.count
         let mayBeLatin: Bool = !named.isEmpty || job.candidates.contains(where: \.properties.suitsLineModel)
-        guard isSuited || mayBeLatin && Cascade.suspectsScript(estimate) else { return scanned }
+        guard isSuited || mayBeLatin && Cascade.suspectsScript(of: printed.page, estimate) else { return scanned }
         if cascade.lacksHandwriting(estimate) { scanned.notes.estimate?.cause = .handwriting }
         guard cascade.rereads(after: estimate), try readsHandwriting(job.profile) else { return scanned }
         if !isSuited { scanned.page.regions = [] }
