@@ -259,11 +259,7 @@ package final class DocumentFolder {
         guard file >= 0 else { throw .system("\(whole) cannot be written") }
         defer { close(file) }
         try OutputFile.writeAll(bytes, to: file, name: Array(whole.utf8))
-        let folder: CInt = try open([Array(FolderModels.hiddenFolder.utf8)])
-        guard
-            renameat(finished.folder, "models", folder, String(name.dropFirst(FolderModels.hiddenFolder.count + 1)))
-                == 0
-        else { throw .system("\(whole) cannot be written") }
+        try move("models", of: finished, toHidden: name)
     }
 
     /// Keeps a text that nobody has asked for, so that the folder can be searched.
@@ -273,9 +269,15 @@ package final class DocumentFolder {
         else {
             return
         }
-        let folder: CInt = try open([Array(FolderTexts.hiddenFolder.utf8)])
-        let file = String(name.dropFirst(FolderTexts.hiddenFolder.count + 1))
-        guard renameat(finished.folder, piece.file, folder, file) == 0 else {
+        try move(piece.file, of: finished, toHidden: name)
+    }
+
+    /// - Parameter name: from `FolderTexts.hiddenFile`.
+    private func move(_ file: String, of finished: SourceDocuments.Finished, toHidden name: String) throws(ExportError)
+    {
+        let hidden: Substring = name.prefix { $0 != "/" }
+        let folder: CInt = try open([Array(hidden.utf8)])
+        guard renameat(finished.folder, file, folder, String(name.dropFirst(hidden.count + 1))) == 0 else {
             throw .system("\(text(Array(name.utf8))) cannot be written")
         }
     }

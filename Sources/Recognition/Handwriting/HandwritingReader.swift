@@ -25,7 +25,8 @@ package struct HandwritingReader<Runner: Network> {
         var lines: [WrittenLine] = []
         for turns in 0...1 {
             let along: [TextPath] = paths.filter { $0.quarterTurns % 2 == turns }
-            let open: [TextPath] = along.compactMap(certain.openPart)
+            let parts: [TextPath?] = along.map(certain.openPart)
+            let open: [TextPath] = parts.compactMap(\.self)
             var read: [WrittenLine] = []
             for path in open { read.append(try line(along: path, on: image)) }
             // Lines that Tesseract has read show the direction.
@@ -33,7 +34,7 @@ package struct HandwritingReader<Runner: Network> {
                 for index in read.indices { read[index] = try line(along: open[index].reversed, on: image) }
             }
             lines += read
-            lines += along.filter { certain.openPart(of: $0) == nil }.map { WrittenLine(path: $0, frames: []) }
+            lines += zip(along, parts).filter { $1 == nil }.map { WrittenLine(path: $0.0, frames: []) }
         }
         return WrittenPage(lines: lines, printed: printed)
     }

@@ -42,7 +42,7 @@ struct PrefixTree: Sendable {
         }
     }
 
-    /// Moves siblings next to each other, which halves the time of a search. It renumbers the nodes.
+    /// Moves siblings next to each other, so that a search misses the cache less. It renumbers the nodes.
     mutating func pack() {
         var packed: [Entry] = [entries[0]]
         packed.reserveCapacity(entries.count)

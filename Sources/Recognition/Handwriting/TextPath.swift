@@ -23,7 +23,7 @@ struct TextPath {
     var down: SIMD2<Double> { SIMD2(-forward.y, forward.x) }
     var reversed: TextPath { TextPath(points: points.reversed(), thickness: thickness) }
     /// By how much its letters are rotated, clockwise.
-    var quarterTurns: Int { abs(forward.x) >= abs(forward.y) ? (forward.x > 0 ? 0 : 2) : (forward.y > 0 ? 1 : 3) }
+    var quarterTurns: Int { forward.quarterTurns }
 
     /// The point at a distance from its start. It continues straight beyond its ends.
     func point(at distance: Double) -> SIMD2<Double> {

@@ -125,11 +125,6 @@ extension Line {
     }
 }
 
-extension SIMD2<Double> {
-    /// The clockwise quarter turns from the right to the axis that is nearest to this direction.
-    var quarterTurns: Int { abs(x) >= abs(y) ? (x > 0 ? 0 : 2) : (y > 0 ? 1 : 3) }
-}
-
 extension [Line] {
     /// The clockwise quarter turns that make most of their letters upright.
     package var uprightTurns: Int {

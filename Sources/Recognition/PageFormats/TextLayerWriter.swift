@@ -52,7 +52,7 @@ struct TextLayerWriter {
             return
         }
         var (x, y): (Double, Double) = (line.end.x - line.start.x, line.end.y - line.start.y)
-        isStepped = 2 * line.words.count { $0.source == .handwriting } > line.words.count
+        isStepped = line.words.isMostlyHandwritten
         if isStepped { (x, y) = abs(x) >= abs(y) ? (x, 0) : (0, y) }
         let length: Double = (x * x + y * y).squareRoot()
         let thickness: Double = min(line.box.width, line.box.height)

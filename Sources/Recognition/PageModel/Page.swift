@@ -231,3 +231,13 @@ package enum PageWarning: String, Hashable, Sendable {
     /// Much that resembles letters gave no words.
     case unreadInk = "unread-ink"
 }
+
+extension SIMD2<Double> {
+    /// The clockwise quarter turns from the right to the axis that is nearest to this direction.
+    package var quarterTurns: Int { abs(x) >= abs(y) ? (x > 0 ? 0 : 2) : (y > 0 ? 1 : 3) }
+}
+
+extension [Word] {
+    /// Whether the handwriting stage has read more than half of them.
+    package var isMostlyHandwritten: Bool { 2 * count { $0.source == .handwriting } > count }
+}

@@ -41,7 +41,7 @@ struct AdaptMaterial: Sendable {
     /// Whether most pages are illegible as print, or were read as handwriting.
     var isMostlyHandwritten: Bool {
         let usable: [[Word]] = (heldOut + training.map(\.page)).map(\.lines.words)
-        let printed: Int = usable.count { words in 2 * words.count { $0.source == .handwriting } <= words.count }
+        let printed: Int = usable.count { !$0.isMostlyHandwritten }
         return unused.count { $0.defect == .illegible } + usable.count - printed > printed
     }
 

@@ -27,13 +27,18 @@ extension Recogniser {
     {
         var scanned: ScannedPage = printed
         let (cascade, estimate) = (Cascade(job.profile), printed.notes.estimate)
+        let isLacking: Bool = cascade.lacksHandwriting(estimate)
+        let isWanted: Bool = cascade.rereads(after: estimate) ? try readsHandwriting(job.profile) : false
+        guard isLacking || isWanted else { return scanned }
         let engine: Engine = try engine(for: printed.language, in: job.directory)
         let named: [NamedModel] = engine.namedModels.filter(\.properties.suitsLineModel)
         let isSuited: Bool = named.count == engine.namedModels.count
         let mayBeLatin: Bool = !named.isEmpty || job.candidates.contains(where: \.properties.suitsLineModel)
         guard isSuited || mayBeLatin && Cascade.suspectsScript(of: printed.page, estimate) else { return scanned }
-        if cascade.lacksHandwriting(estimate) { scanned.notes.estimate?.cause = .handwriting }
-        guard cascade.rereads(after: estimate), try readsHandwriting(job.profile) else { return scanned }
+        guard isWanted else {
+            scanned.notes.estimate?.cause = .handwriting
+            return scanned
+        }
         if !isSuited { scanned.page.regions = [] }
         let models: [NamedModel] =
             named.isEmpty ? job.candidates.filter { $0.name == Self.usualLanguage } : named
