@@ -272,8 +272,8 @@ let package = Package(
 
         // Data
         library(
-            "Sources/Data/Submission", uses: "CCompression CShims ClusterModel SystemPackage SystemSupport",
-            settings: hot),
+            "Sources/Data/Submission",
+            uses: "CCompression CShims ClusterModel PageFormats PageModel SystemPackage SystemSupport", settings: hot),
         library(
             "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport"),
         library(
@@ -311,8 +311,8 @@ let package = Package(
             uses:
                 """
                 ClusterModel Coordination ImageSources Ledger Logging Membership NodeCluster NodeCore NodeSupport
-                OCR ObjectStorage PageFormats Readers ResultDatabases ServiceLifecycle SystemSupport Transport Wire
-                WorkerMain WorkerPool
+                OCR ObjectStorage PageFormats Readers ResultDatabases ServiceLifecycle Submission SystemSupport
+                Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeServices",
@@ -472,7 +472,7 @@ let package = Package(
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",
             exclude: ["Scenarios"]),
-        tests("Tests/SubmissionTests", uses: "ClusterModel Submission"),
+        tests("Tests/SubmissionTests", uses: "ClusterModel PageModel Submission"),
         tests("Tests/SystemSupportTests", uses: "SystemPackage SystemSupport"),
         tests("Tests/TestHarnessTests", uses: "ClusterModel"),
         tests("Tests/TidyTests", uses: "ClusterModel"),

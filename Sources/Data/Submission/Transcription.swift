@@ -1,6 +1,8 @@
 // The true text of a scan, as a user has it: plain text, ALTO, PAGE XML or hOCR.
 
 internal import ClusterModel
+internal import PageFormats
+package import PageModel
 import SystemPackage
 internal import SystemSupport
 
@@ -8,6 +10,8 @@ internal import SystemSupport
 package struct Transcription: Hashable, Sendable {
     /// One or more.
     package let pages: [String]
+    /// The lines and words of each page, with boxes in the file's own units. Empty for plain text.
+    package let layouts: [Page]
     /// Whether the file is not Unicode, and was read as Windows-1252.
     package let isGuessed: Bool
     /// Whether it is a .gt.txt file with one printed line, the usual form of training data.
@@ -52,15 +56,17 @@ package struct Transcription: Hashable, Sendable {
         isOfLine =
             name.lowercased().hasSuffix(".gt.txt") && text.count <= Self.lineLengthLimit
             && text.split(whereSeparator: \.isNewline).count { !$0.allSatisfy(\.isWhitespace) } == 1
-        if let markup = TranscriptionMarkup(of: text) {
-            do throws(XMLReader.Malformed) { pages = try markup.pages(of: text) } catch {
+        if let markup = PageMarkup(of: text.utf8) {
+            let readings: [PageMarkup.Reading]
+            do throws(XMLReader.Malformed) { readings = try markup.readings(of: Array(text.utf8)) } catch {
                 throw SubmissionError("\(name) is not valid \(markup.rawValue): \(error.text)")
             }
+            (pages, layouts) = (readings.map(\.text), readings.map(\.page))
         } else if name.lowercased().hasSuffix(".txt"), !text.drop(while: \.isWhitespace).hasPrefix("<?xml") {
             var parts: [String] = text.split(separator: "\u{0C}", omittingEmptySubsequences: false).map(String.init)
             // pdftotext ends every page with a form feed.
             if parts.count > 1, parts.last?.allSatisfy(\.isWhitespace) == true { parts.removeLast() }
-            pages = parts
+            (pages, layouts) = (parts, [])
         } else {
             throw SubmissionError("\(name) is not ALTO, PAGE XML or hOCR: convert it, or name plain text *.txt")
         }

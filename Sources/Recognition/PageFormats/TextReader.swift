@@ -50,7 +50,7 @@ extension Page {
 
 extension Unicode.Scalar {
     /// Whether it is a letter of Hebrew, Arabic or a script like those.
-    fileprivate var isRightToLeft: Bool {
+    var isRightToLeft: Bool {
         [0x590...0x8FF, 0xFB1D...0xFDFF, 0xFE70...0xFEFC].contains { $0.contains(value) } && properties.isAlphabetic
     }
 }

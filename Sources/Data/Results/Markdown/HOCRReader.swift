@@ -1,9 +1,9 @@
 // Reads the hOCR of results that releases up to 0.4 have stored into the page model. There, `<` and `>` occur only around
 // tags, so scanning for them suffices. `XMLReader` would take most of the time of a Markdown export.
 
+import ClusterModel
 internal import Glibc
 import PageModel
-import SystemSupport
 
 /// Reads lines and words, which is all that Markdown takes from hOCR.
 struct HOCRReader {

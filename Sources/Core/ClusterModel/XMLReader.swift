@@ -1,4 +1,4 @@
-// The XML of object stores and of METS files, read as a sequence of events: elements, text, the five entities and character references.
+// The XML of object stores, METS files and page formats, read as a sequence of events: elements, text, the five entities and character references.
 //
 // Invariants: no input traps; depth is bounded; declarations, comments, processing instructions and CDATA are understood
 // as far as they must be to be passed over; a document type is refused, for nothing good comes of one.
@@ -45,7 +45,9 @@ package struct XMLReader {
                 }
                 return .text(text)
             }
-            if skip("<?") {
+            if position + 1 < bytes.count, bytes[position + 1] >= UInt8(ascii: "A") {
+                return try start()
+            } else if skip("<?") {
                 try pass("?>")
             } else if skip("<!--") {
                 try pass("-->")
@@ -71,19 +73,52 @@ package struct XMLReader {
 
     /// The value of an attribute of the latest start tag, by its name without a prefix.
     package func attribute(_ wanted: String) throws(Malformed) -> String? {
-        var rest: ArraySlice<UInt8> = bytes[attributes]
-        while let equals = rest.firstIndex(of: UInt8(ascii: "=")),
-            let open = rest[equals...].firstIndex(where: "\"'".utf8.contains),
-            let close = rest[(open + 1)...].firstIndex(of: rest[open])
-        {
-            let name = rest[..<equals].split { $0 <= 0x20 || $0 == UInt8(ascii: ":") }.last
-            if name?.elementsEqual(wanted.utf8) == true {
-                var value = XMLReader(Array(rest[(open + 1)..<close]))
-                return String(decoding: try value.text(), as: UTF8.self)
-            }
-            rest = rest[(close + 1)...]
+        var position: Int = attributes.lowerBound
+        while let (name, range) = nextAttribute(&position) {
+            if bytes[name].elementsEqual(wanted.utf8) { return try value(range) }
         }
         return nil
+    }
+
+    /// The attributes of the latest start tag. A value with an unknown entity stays as it is written.
+    package func allAttributes() -> [(name: String, value: String)] {
+        var (all, position): ([(name: String, value: String)], Int) = ([], attributes.lowerBound)
+        while let (name, range) = nextAttribute(&position) {
+            if all.isEmpty { all.reserveCapacity(8) }
+            all.append((string(name), (try? value(range)) ?? string(range)))
+        }
+        return all
+    }
+
+    /// Where the name, without its prefix, and the value of the next attribute are.
+    private func nextAttribute(_ position: inout Int) -> (name: Range<Int>, value: Range<Int>)? {
+        var name: Range<Int> = position..<position
+        let end: Int = attributes.upperBound
+        while position < end, bytes[position] != UInt8(ascii: "=") {
+            if bytes[position] > 0x20, bytes[position] != UInt8(ascii: ":") {
+                name = (name.upperBound == position ? name.lowerBound : position)..<position + 1
+            }
+            position += 1
+        }
+        while position < end, bytes[position] != UInt8(ascii: "\""), bytes[position] != UInt8(ascii: "'") {
+            position += 1
+        }
+        let open: Int = position
+        repeat { position += 1 } while position < end && bytes[position] != bytes[open]
+        position += 1
+        return position <= end ? (name, open + 1..<position - 1) : nil
+    }
+
+    private func value(_ range: Range<Int>) throws(Malformed) -> String {
+        for index in range where bytes[index] == UInt8(ascii: "&") {
+            var reader = XMLReader(Array(bytes[range]))
+            return String(decoding: try reader.text(), as: UTF8.self)
+        }
+        return string(range)
+    }
+
+    private func string(_ range: Range<Int>) -> String {
+        bytes.withUnsafeBufferPointer { String(decoding: UnsafeBufferPointer(rebasing: $0[range]), as: UTF8.self) }
     }
 
     private mutating func start() throws(Malformed) -> Event {
@@ -119,19 +154,29 @@ package struct XMLReader {
     /// A name without its prefix.
     private mutating func name() throws(Malformed) -> String {
         let start = position
-        while position < bytes.count, !" \t\r\n/><=\"'".utf8.contains(bytes[position]) { position += 1 }
-        let name = bytes[start..<position]
-        guard !name.isEmpty, name.count <= Self.nameByteLimit else { throw Malformed(text: "a tag without a name") }
-        let local = name.lastIndex(of: UInt8(ascii: ":")).map { name[($0 + 1)...] } ?? name
-        return String(decoding: local, as: UTF8.self)
+        var local: Int = position
+        scan: while position < bytes.count {
+            switch Unicode.Scalar(bytes[position]) {
+            case " ", "\t", "\r", "\n", "/", ">", "<", "=", "\"", "'": break scan
+            case ":": local = position + 1
+            default: break
+            }
+            position += 1
+        }
+        guard (1...Self.nameByteLimit).contains(position - start) else { throw Malformed(text: "a tag without a name") }
+        return string(local..<position)
     }
 
     package mutating func text() throws(Malformed) -> [UInt8] {
         var text: [UInt8] = []
         while position < bytes.count, bytes[position] != UInt8(ascii: "<") {
             guard bytes[position] == UInt8(ascii: "&") else {
-                text.append(bytes[position])
-                position += 1
+                let start: Int = position
+                while position < bytes.count, bytes[position] != UInt8(ascii: "<"), bytes[position] != UInt8(ascii: "&")
+                {
+                    position += 1
+                }
+                text += bytes[start..<position]
                 continue
             }
             let rest = bytes[(position + 1)...].prefix(12)
