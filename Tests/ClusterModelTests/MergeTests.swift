@@ -20,7 +20,7 @@ struct Draw {
                 attempt: UInt32(number(0..<Int(attempts)) + 1),
                 failure: Failure([.timeout, .undecodable][number(0..<2)], ["x", "y"][number(0..<2)]))
         }
-        return Record(
+        var record = Record(
             key: JobKey(Bits128(high: 1, low: 2)),
             specification: JobSpecification(
                 batch: batch, source: SourceReference(path: ["/a", "/b"][number(0..<2)]),
@@ -34,6 +34,15 @@ struct Draw {
             epoch: UInt32(number(0..<2)), outcome: outcome, attempts: attempts,
             runner: attempts > 0 ? node() : nil, failures: UInt32(number(0..<Int(attempts) + 1)), lastFailure: failure,
             resultDigest: outcome == .done ? Bits128(high: 0, low: UInt64(number(0..<2))) : nil)
+        record.specification.companion = [[], [], [1], [2]][number(0..<4)]
+        record.corrections = Corrections((0..<number(0..<3)).map { _ in correction() })
+        return record
+    }
+
+    private mutating func correction() -> Correction {
+        Correction(
+            id: UInt64(number(0..<2)), seconds: Int64(number(0..<2)), page: 1, scan: 7, corners: [0, 1, 2, 3],
+            hasBox: true, recognised: "old", text: [nil, "", "new"][number(0..<3)], replaces: [[], [0]][number(0..<2)])
     }
 
     private mutating func node() -> NodeID? {
@@ -77,6 +86,8 @@ struct MergeTests {
                 #expect(ab.runner == (a.attempts > b.attempts ? a : b).runner)
             }
             #expect(ab.epoch == max(a.epoch, b.epoch))
+            #expect(Set(ab.corrections.all) == Set(a.corrections.all + b.corrections.all))
+            #expect(Corrections(bytes: ab.corrections.bytes) == ab.corrections)
         }
     }
 

@@ -224,7 +224,7 @@ struct BodyFileTests {
             """
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
             DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions; DROP TABLE parts;
-            DROP TABLE unsunk; ALTER TABLE records DROP COLUMN signed_url; PRAGMA user_version = 3
+            DROP TABLE unsunk; ALTER TABLE records DROP COLUMN signed_url; \(droppingVersion13) PRAGMA user_version = 3
             """)
         let again = try SQLiteLedger(directory: path)
         #expect(again.opening.migratedFrom == 3)

@@ -218,7 +218,7 @@ struct MigrationTests {
             ALTER TABLE batches ADD COLUMN deskews INTEGER DEFAULT 1;
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
             DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions; DROP TABLE parts;
-            ALTER TABLE records DROP COLUMN signed_url; PRAGMA user_version = 6
+            ALTER TABLE records DROP COLUMN signed_url; \(droppingVersion13) PRAGMA user_version = 6
             """)
         let ledger = try SQLiteLedger(directory: directory.path, layout: layout)
         #expect(ledger.opening == LedgerOpening(wasClosedCleanly: true, migratedFrom: 6))
@@ -235,3 +235,6 @@ struct MigrationTests {
         #expect(try SQLiteLedger(directory: directory.path, layout: layout).batches() == [batch])
     }
 }
+
+/// Takes the columns of version 13 out of a new ledger.
+let droppingVersion13 = "ALTER TABLE records DROP COLUMN companion; ALTER TABLE records DROP COLUMN corrections;"

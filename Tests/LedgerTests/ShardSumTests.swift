@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "DROP TABLE parts; ALTER TABLE records DROP COLUMN signed_url; PRAGMA user_version = 10",
+        "DROP TABLE parts; ALTER TABLE records DROP COLUMN signed_url; \(droppingVersion13) PRAGMA user_version = 10",
         "UPDATE parts SET count = 0; UPDATE meta SET value = 0 WHERE name = 'clean'",
     ])
     func `a migration and a crash count the parts again`(change: String) throws {

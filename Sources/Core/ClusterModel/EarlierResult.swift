@@ -46,7 +46,7 @@ package struct EarlierResult: Hashable, Sendable {
         guard isSameFile || !isSplit && then.readPageCount < then.pages.count else { return true }
         guard isSameFile, now.readPageCount == then.readPageCount else { return now.readPageCount < then.readPageCount }
         // A rerun has the options of the first pass, which a second pass may have improved on.
-        return (then.keptLanguage ?? language) == record.specification.language && then.isBetter(than: now)
+        return (then.keptLanguage ?? language) == record.specification.language && then.recognised.isBetter(than: now)
     }
 
     /// The done record that has this result, for a job in a later state.

@@ -17,6 +17,8 @@ package struct ErrorEstimate: Hashable, Sendable {
         case handwriting = "unread-handwriting"
         /// Part of the image is lost.
         case damage = "damaged-image"
+        /// A correction is kept but not shown. Never stored.
+        case correction = "unapplied-correction"
     }
 
     /// The most numbers that `evidence` keeps.
@@ -64,7 +66,13 @@ extension PageResult {
     fileprivate static let plainLayoutRate: Float = 0.02
 
     /// Nil for an empty page, an unread one, and a fallback engine's text without a confidence.
-    package var estimate: ErrorEstimate? { notes.estimate ?? roughEstimate }
+    package var estimate: ErrorEstimate? {
+        guard let corrected else { return notes.estimate ?? roughEstimate }
+        var estimate: ErrorEstimate = uncorrected.estimate ?? ErrorEstimate(rate: 0, cause: .words)
+        estimate.rate *= 1 - Float(corrected.share) / 100
+        guard !corrected.hiddenIDs.isEmpty else { return estimate }
+        return ErrorEstimate(rate: max(estimate.rate, Self.ambiguousLayoutRate), cause: .correction)
+    }
 
     /// The estimated share of its words that are right, 0...100.
     package var accuracy: Float? { estimate.map { 100 - 100 * $0.rate } }

@@ -50,6 +50,8 @@ package struct PageResult: Hashable, Sendable {
     /// Its words with their layout, as `StoredPage` codes them with `text`; empty in results of releases up to 0.4. Not part
     /// of the digest, so that those releases agree on it.
     package var model: [UInt8] = []
+    /// Set if people have corrected it. `text`, `model` and `wordCount` then include their corrections.
+    package var corrected: CorrectedPage?
 
     package init(
         text: String, confidence: Float?, wordCount: Int, width: Int, height: Int, dpi: Int, rotationDegrees: Int,
@@ -221,6 +223,8 @@ extension JobResult {
     /// from a fallback engine, or fewer estimated word errors. Compares only statistics, because the texts may have left
     /// the cluster.
     package func isBetter(than first: JobResult) -> Bool {
+        // The corrections will be applied to either.
+        let first: JobResult = first.recognised
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
         // Its text was weighed against Tesseract's when it was read. Confidences of two engines cannot be compared.
         if fallbackPageCount != first.fallbackPageCount { return fallbackPageCount > first.fallbackPageCount }

@@ -41,6 +41,7 @@ package struct MergeDecision {
         isDivergent = (wasDivergent && merged.epoch == old.epoch) || Record.diverges(old, incoming)
         let hasNewEnd =
             merged.epoch != old.epoch || merged.outcome != old.outcome || merged.resultDigest != old.resultDigest
+            || merged.corrections != old.corrections
         isUndelivered = hasNewEnd ? merged.outcome != .pending : nil
     }
 

@@ -21,6 +21,9 @@ package struct JobSpecification: Hashable, Sendable {
     package var origin: NodeID?
     /// Where the file is fetched from, if the submitted URL had a secret. A later submission replaces it within the epoch.
     package var signedURL: SignedURL?
+    /// Names the existing OCR of the file, in an encoding that the cores do not know. Empty if it has none, and at most
+    /// `Limits.companionByteCount`.
+    package var companion: [UInt8] = []
 
     package init(
         batch: BatchID, source: SourceReference, pages: PageRange = .all, language: String, priority: Int = 0,
@@ -56,6 +59,7 @@ package struct JobSpecification: Hashable, Sendable {
         case (_, nil): return false
         case (let first?, let second?): if first != second { return first < second }
         }
+        if left.companion != right.companion { return left.companion.lexicographicallyPrecedes(right.companion) }
         if left.batch != right.batch { return left.batch < right.batch }
         if left.source != right.source { return left.source < right.source }
         return left.pages < right.pages
@@ -112,6 +116,8 @@ package struct Record: Hashable, Sendable {
     package var resultDigest: Bits128?
     /// The admissions that the job counts for in its batch's `Inventory`; kept across epochs.
     package var cohorts: CohortRange
+    /// What people have changed in its text; kept across epochs.
+    package var corrections: Corrections = .none
 
     package init(
         key: JobKey, specification: JobSpecification, epoch: UInt32 = 0, outcome: Outcome = .pending,
@@ -187,6 +193,7 @@ extension Record {
         precondition(left.key == right.key, "merge of two different jobs")
         var merged = mergeState(left, right)
         merged.cohorts = left.cohorts.union(right.cohorts)
+        merged.corrections = left.corrections.union(right.corrections)
         return merged
     }
 

@@ -82,6 +82,8 @@ extension Record {
         }
         // Only where there are any, so that a record keeps the stamp that nodes of earlier versions give it.
         if cohorts != .any { mix.add(cohorts.packed) }
+        if !specification.companion.isEmpty { mix.add([0] + specification.companion) }
+        if !corrections.isEmpty { mix.add([1] + corrections.bytes) }
         return RecordStamp(key: key, value: mix.value)
     }
 }

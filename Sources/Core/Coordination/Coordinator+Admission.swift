@@ -205,12 +205,15 @@ extension Coordinator {
         var choice = try CohortChoice(batch: batch.id, floor: floor, ledger: step.ledger)
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
+            try addCorrections(of: entry, in: &step)
             if entry.isRestored, let own = try step.ledger.record(entry.key), Self.hasLaterFile(own, than: entry) {
                 admission.known += 1
                 continue
             }
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
-            if let sinkEntry = entry.sinkEntry, try adopt(sinkEntry, by: &choice, in: &step), isInSink(entry, of: batch)
+            record.corrections = entry.corrections
+            if let sinkEntry = entry.sinkEntry, try adopt(sinkEntry, by: &choice, in: &step),
+                isInSink(entry, of: batch), try isCurrent(sinkEntry, ledger: step.ledger)
             {
                 try step.ledger.markDelivered(entry.key, stub: nil)
             }
@@ -344,9 +347,14 @@ extension Coordinator {
                 && after?.modifiedNanoseconds ?? 0 < before?.modifiedNanoseconds ?? .min
             return isStalePart ? nil : max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
         }
-        // A part that was made of the file as it was before somebody gave it another language.
+        if batch.improves == nil, existing.hasOutdatedCompanion(beside: entry.specification, batch.profile) {
+            return max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
+        }
+        // A part that was made of the file as it was before somebody gave it another language or other existing OCR.
         let isOutdated =
-            existing.epoch < entry.fileEpoch && existing.specification.language != entry.specification.language
+            existing.epoch < entry.fileEpoch
+            && (existing.specification.language != entry.specification.language
+                || existing.specification.companion != entry.specification.companion)
         return isOutdated && !entry.isBeyondEnd ? entry.fileEpoch : nil
     }
 

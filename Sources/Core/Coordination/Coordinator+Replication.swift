@@ -75,7 +75,7 @@ extension Coordinator {
                 }
                 let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
                 copies += [copy, earlier].compactMap(\.self)
-                byteCount += (earlier ?? copy).result?.body.count ?? 0
+                byteCount += ((earlier ?? copy).result?.body.count ?? 0) + copy.record.corrections.bytes.count
                 if byteCount > Limits.replicationByteCount { break }
             }
             while copies.count + 1 < Limits.replicationChunkCount, byteCount <= Limits.replicationByteCount,
@@ -84,7 +84,7 @@ extension Coordinator {
                 guard let copy = try copy(of: key, sequence: 0, ledger: step.ledger) else { continue }
                 let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
                 copies += [copy, earlier].compactMap(\.self)
-                byteCount += (earlier ?? copy).result?.body.count ?? 0
+                byteCount += ((earlier ?? copy).result?.body.count ?? 0) + copy.record.corrections.bytes.count
             }
             guard !copies.isEmpty else { return }
             let batches = try step.ledger.batches(of: copies.map(\.record))

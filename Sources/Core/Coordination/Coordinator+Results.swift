@@ -189,7 +189,8 @@ extension Coordinator {
     mutating func merge(
         _ record: Record, result: StoredResult?, ledger: some Ledger
     ) throws(LedgerError) -> MergeEffect {
-        let effect = try mergeKeepingResult(record, result: result, ledger: ledger)
+        let merged: MergeEffect = try mergeKeepingResult(record, result: result, ledger: ledger)
+        let effect: MergeEffect = try showCorrections(after: merged, offered: result, ledger: ledger)
         if effect.new.outcome != .pending { unsuited.forgetTried(record.key) }
         // A result without a runner was restored, and says nothing about this machine.
         if effect.new.outcome == .done, effect.new.runner != nil { circuitBreaker.noteDone(record.key, at: latest) }

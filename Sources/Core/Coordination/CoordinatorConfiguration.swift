@@ -76,6 +76,8 @@ package struct CoordinatorConfiguration: Sendable {
     package var decodeSummary: @Sendable (StoredResult) -> JobResult? = { _ in nil }
     /// The earlier result after `JobResult.keep`, under the same digest. With nil, the job returns to its earlier language.
     package var keepResult: @Sendable (EarlierResult, _ rerun: Record) -> StoredResult? = { _, _ in nil }
+    /// The result with the corrections of its record. Nil if it shows them already, and for a stub.
+    package var correct: @Sendable (StoredResult, Record) -> StoredResult? = { _, _ in nil }
     /// Faults that are built in on purpose, to show that the checkers see them. Empty in a real node.
     package var sabotage: Set<Sabotage> = []
 
@@ -181,4 +183,6 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case trustClosedSink
     /// The objects of a removed batch count for its successor. Carried out by the shell of the simulator.
     case readRemovedBatch
+    /// Results never show the corrections of their records. Carried out by the shell of the simulator.
+    case hideCorrections
 }

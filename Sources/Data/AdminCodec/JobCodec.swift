@@ -29,7 +29,7 @@ extension JobLine {
         failure = message.hasFailure ? FailureReport(message.failure) : nil
         damage = message.hasDamage ? message.damage : nil
         part = message.part
-        isRejected = message.isRejected
+        (isRejected, correctionCount) = (message.isRejected, Int(message.correctionCount))
         if message.hasDamage { unreadCodes = message.unreadCodes }
         review = message.hasConfidence ? PageReview(message) : nil
     }

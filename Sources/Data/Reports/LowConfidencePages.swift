@@ -57,10 +57,11 @@ extension ReviewedPage {
         case .ink: "large unrecognised areas"
         case .order: "columns or tables may be out of order"
         case .language: "probably another language"
-        case .existingText: "unreliable text in the PDF"
+        case .existingText: "unreliable existing text"
         case .unchecked: "unchecked text of a fallback engine"
         case .handwriting: "probably handwritten"
         case .damage: "part of the image is lost"
+        case .correction: "a correction is kept but not applied: see `node show`"
         }
     }
 
@@ -73,7 +74,7 @@ extension ReviewedPage {
         case .handwriting: "node models install handwriting"
         case .language: "--language NAME"
         case .existingText: "--existing-text ignore"
-        case .unchecked, .damage: nil
+        case .unchecked, .damage, .correction: nil
         }
     }
 

@@ -35,6 +35,10 @@ package final class SinkIndex: Sendable {
                 CREATE TABLE earlier(
                   source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
                   rank BLOB NOT NULL, file TEXT NOT NULL, entry BLOB NOT NULL, UNIQUE(source, first_page, last_page));
+                -- The union of the corrections in all entries of a job, whichever of them wins.
+                CREATE TABLE corrections(
+                  source BLOB, first_page INTEGER, last_page INTEGER, bytes BLOB NOT NULL,
+                  UNIQUE(source, first_page, last_page));
                 CREATE TABLE models(name TEXT PRIMARY KEY) WITHOUT ROWID;
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
                 -- The languages in which each cluster has restarted a file, by block of epochs.
@@ -145,6 +149,13 @@ package final class SinkIndex: Sendable {
                 [source, block, writer, job.record.specification.language, file]
             ).run()
         }
+        if !job.record.corrections.isEmpty {
+            let all: Corrections = try corrections(of: job.record, database)
+            try database.query(
+                "INSERT OR REPLACE INTO corrections VALUES (?, ?, ?, ?)", [source, first, last, all.bytes]
+            )
+            .run()
+        }
         func keep(_ rows: String, _ values: [any SQLValue]) throws {
             try database.query(
                 """
@@ -183,6 +194,16 @@ package final class SinkIndex: Sendable {
                   AND substr(rank, 1, 4) > substr(?4, 1, 4)
                 """, [rank, file, entry])
         }
+    }
+
+    /// Those of a record, and those that other entries of its job have.
+    private static func corrections(of job: Record, _ database: SQLConnection) throws -> Corrections {
+        let (first, last) = columns(of: job.specification.pages)
+        let row = try database.query(
+            "SELECT bytes FROM corrections WHERE source = ? AND first_page = ? AND last_page = ?",
+            [job.specification.source.bytes, first, last])
+        defer { row.reset() }
+        return job.corrections.union(try row.step() ? Corrections(bytes: row.bytes(0)) ?? .none : .none)
     }
 
     /// Whether a row of `jobs` is done. The outcome follows the epoch in a rank.
@@ -316,6 +337,7 @@ package final class SinkIndex: Sendable {
             var segment: String = ""
             while try row.step() {
                 var entry = try SinkEntry(bytes: row.bytes(0)[...])
+                entry.record.corrections = try Self.corrections(of: entry.record, database)
                 if entry.slot == .state { segment = row.text(1) }
                 entry.stub = entry.stub.map { ResultCodec.locating($0, in: segment) }
                 winners.append(entry)

@@ -39,7 +39,9 @@ extension AdminClient {
 
     private static func withoutSecrets(shown bytes: [UInt8]) throws -> [UInt8] {
         var response = try Ocr_V1_ShowResponse(serializedBytes: bytes)
-        for index in response.jobs.indices { response.jobs[index].signedURL = Data() }
+        for index in response.jobs.indices {
+            (response.jobs[index].signedURL, response.jobs[index].companion) = (Data(), Data())
+        }
         return try response.serializedBytes()
     }
 
@@ -60,7 +62,13 @@ extension AdminClient {
             if !header.sink.isEmpty { try await rules.check(sink: header.sink) }
             header.confine()
             message.header = header
-        case .chunk(let chunk): try await rules.check(sources: urls(chunk.entries.map(\.source)))
+        case .chunk(let chunk):
+            try await rules.check(sources: urls(chunk.entries.map(\.source)))
+            for (index, entry) in chunk.entries.enumerated() {
+                guard let url = Companion(stored: Array(entry.companion))?.source, !url.isPath else { continue }
+                // The image is still recognised.
+                if (try? await rules.check(sources: [url])) == nil { message.chunk.entries[index].companion = Data() }
+            }
         case .end, nil: break
         }
         return try message.serializedBytes()

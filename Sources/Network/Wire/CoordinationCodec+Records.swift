@@ -20,6 +20,7 @@ extension CoordinationCodec {
         if let fingerprint = specification.fingerprint { message.fingerprint = encode(fingerprint) }
         if let origin = specification.origin { message.origin = Data(origin.bits.bytes) }
         if let signed = specification.signedURL { message.signedURL = Data(signed.stored) }
+        message.companion = Data(specification.companion)
         return message
     }
 
@@ -46,7 +47,7 @@ extension CoordinationCodec {
             message.lastFailure.detail = last.failure.detail
         }
         if let digest = record.resultDigest { message.resultDigest = Data(digest.bytes) }
-        message.cohorts = record.cohorts.packed
+        (message.cohorts, message.corrections) = (record.cohorts.packed, Data(record.corrections.bytes))
         return message
     }
 
@@ -109,7 +110,8 @@ extension CoordinationCodec {
     ) throws(PacketError) -> JobSpecification {
         let priority = Int(message.priority)
         guard Limits.priorityRange.contains(priority) else { throw .malformed("priority") }
-        return JobSpecification(
+        guard message.companion.count <= Limits.companionByteCount else { throw .malformed("existing OCR of a job") }
+        var specification = JobSpecification(
             batch: try batch(name: message.batch, generation: message.generation), source: try source(message.source),
             pages: try pages(
                 first: message.hasFirstPage ? message.firstPage : nil,
@@ -117,6 +119,13 @@ extension CoordinationCodec {
             language: try language(message.language), priority: priority,
             fingerprint: message.hasFingerprint ? try decode(message.fingerprint) : nil,
             origin: try optionalNode(message.origin), signedURL: SignedURL(stored: message.signedURL))
+        specification.companion = Array(message.companion)
+        return specification
+    }
+
+    static func corrections(_ bytes: Data) throws(PacketError) -> Corrections {
+        guard let corrections = Corrections(bytes: bytes) else { throw .malformed("corrections") }
+        return corrections
     }
 
     package static func decode(_ message: Ocr_V1_FingerprintMessage) throws(PacketError) -> SourceFingerprint {
@@ -150,12 +159,13 @@ extension CoordinationCodec {
             digest = bits
         }
         guard let cohorts = CohortRange(packed: message.cohorts) else { throw .malformed("cohorts of a job") }
-        let record = Record(
+        var record = Record(
             key: key, specification: specification, epoch: try counter(message.epoch, "epoch"), outcome: outcome,
             attempts: try counter(message.attempts, "number of attempts"), runner: try optionalNode(message.runner),
             failures: try counter(message.failures, "number of failures"),
             lastFailure: message.hasLastFailure ? try decode(message.lastFailure) : nil, resultDigest: digest,
             cohorts: cohorts)
+        record.corrections = try corrections(message.corrections)
         guard record.isConsistent else { throw .malformed("record that contradicts itself") }
         return record
     }

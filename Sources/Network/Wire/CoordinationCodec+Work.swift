@@ -15,7 +15,7 @@ extension CoordinationCodec {
             message.key = Data(entry.key.bits.bytes)
             message.specification = encode(entry.specification)
             message.fileEpoch = entry.fileEpoch
-            message.isBeyondEnd = entry.isBeyondEnd
+            (message.isBeyondEnd, message.corrections) = (entry.isBeyondEnd, Data(entry.corrections.bytes))
             (message.isRestored, message.keepsOtherOrigin) = (entry.isRestored, entry.keepsOtherOrigin)
             if let sinkEntry = entry.sinkEntry { message.sunk = Self.message(of: sinkEntry) }
             if let rejection = entry.rejection {
@@ -143,6 +143,7 @@ extension CoordinationCodec {
                     rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
                     sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
             entries[entries.count - 1].keepsOtherOrigin = entry.keepsOtherOrigin
+            entries[entries.count - 1].corrections = try corrections(entry.corrections)
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }

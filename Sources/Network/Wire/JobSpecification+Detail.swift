@@ -12,5 +12,6 @@ extension JobSpecification {
             pages: line.pageRange, language: line.language, priority: Int(line.priority), fingerprint: job.fingerprint,
             origin: job.hasOriginID ? Bits128(hex: job.originID).map(NodeID.init) : nil,
             signedURL: SignedURL(stored: job.signedURL))
+        companion = Array(job.companion)
     }
 }

@@ -159,6 +159,8 @@ package enum ResultCodec {
         guard result.isWhole else { return stored }
         for index in result.pages.indices {
             (result.pages[index].text, result.pages[index].model) = ("", [])
+            result.pages[index].corrected?.text = ""
+            result.pages[index].corrected?.model = []
             result.pages[index].notes.fallbackReading?.otherText = ""
             for other in result.pages[index].notes.otherReadings.indices {
                 result.pages[index].notes.otherReadings[other].otherText = ""
@@ -186,6 +188,7 @@ package enum ResultCodec {
             digest.update(Int64(page.dpi))
             digest.update(Int64(page.rotationDegrees))
             digest.update(page.isBlank ? 1 : 0 as UInt64)
+            if let corrected = page.corrected { digest.update(corrected.corrections.bytes) }
             // Nothing where nothing was to be found out: the digests of such pages stay as they always were.
             if let findings = page.findings {
                 digest.update("findings")
@@ -224,6 +227,7 @@ package enum ResultCodec {
         else { throw ResultCodecError("a page with a value out of range") }
         var message = Ocr_V1_PageMessage()
         (message.text, message.model, message.warnings) = (page.text, Data(page.model), page.notes.warnings)
+        if let corrected = page.corrected { message.corrected = Data(corrected.bytes) }
         if let confidence = page.confidence { message.confidence = confidence }
         message.wordCount = wordCount
         message.width = width
@@ -291,7 +295,7 @@ package enum ResultCodec {
                 rate: estimate.rate, cause: ErrorEstimate.Cause(rawValue: estimate.cause) ?? .words,
                 evidence: estimate.evidence.prefix(ErrorEstimate.evidenceLimit).filter(\.isFinite))
         }
-        page.model = Array(message.model)
+        (page.model, page.corrected) = (Array(message.model), CorrectedPage(bytes: message.corrected))
         return page
     }
 

@@ -199,6 +199,7 @@ package struct NodeEngine: Sendable {
         configuration.damage = ResultCodec.damage
         configuration.decodeSummary = ResultCodec.summary
         configuration.keepResult = ResultCodec.keeping
+        configuration.correct = { $0.showingCorrections(of: $1) }
         return configuration
     }
 

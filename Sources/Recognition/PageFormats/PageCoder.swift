@@ -238,8 +238,8 @@ private struct PageCoder {
             [.tesseract, .lineModel, .nativeText, .ocrLayer] + (version > 1 ? [.handwriting] : [])
         let index: Int = try bits.number(known.firstIndex(of: own) ?? known.count, limit: known.count)
         guard index == known.count else { return known[index] }
-        guard case .fallback(let engine) = own else { return .fallback(try name(nil) ?? "") }
-        return .fallback(try name(engine) ?? "")
+        let engine: String? = if case .fallback(let engine) = own { engine } else { nil }
+        return try name(engine).map(Word.Source.fallback) ?? .correction
     }
 
     private mutating func code(_ box: inout PageBox, expected: PageBox) throws(CodingFailure) {

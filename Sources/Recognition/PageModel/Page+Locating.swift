@@ -5,15 +5,16 @@
 extension Page {
     /// A line that the other reading lacks is at most this share of the page high.
     private static let guessedLineHeight: Double = 1.0 / 40
-    /// The boxes of a reading with a smaller share of the characters are noise in unread text, and cannot hold it.
-    private static let leastRoom: Double = 0.5
 
     /// Takes the size of `found`, and puts each word where that has it. Words that differ are spread over those that
     /// lie between the same two equal words. Lines that it lacks are put below the line before them.
-    package mutating func locate(on found: Page) {
+    ///
+    /// - Parameter leastRoom: the boxes of a reading with a smaller share of the characters are noise in unread text, and
+    ///   cannot hold it.
+    package mutating func locate(on found: Page, leastRoom: Double = 0.5) {
         (number, width, height, resolution) = (found.number, found.width, found.height, found.resolution)
         func length(_ page: Page) -> Double { Double(page.words.reduce(0) { $0 + $1.text.count }) }
-        let foundLines: [Line] = length(found) >= Self.leastRoom * length(self) ? found.lines : []
+        let foundLines: [Line] = length(found) >= leastRoom * length(self) ? found.lines : []
         var targets: [Target] = foundLines.enumerated().flatMap { line, own in own.words.map { ($0, line) } }
         var homes: ArraySlice<Int?> = Self.homes(of: words, among: &targets)[...]
         let guessedHeight: Double = Double(height) * min(Self.guessedLineHeight, 1 / Double(max(lines.count, 1)))

@@ -158,6 +158,8 @@ package struct Word: Hashable, Sendable {
         case nativeText
         /// An OCR layer that a PDF had already.
         case ocrLayer
+        /// A person.
+        case correction
         /// A fallback engine, by its name.
         case fallback(String)
     }

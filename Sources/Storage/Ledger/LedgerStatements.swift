@@ -37,7 +37,7 @@ struct LedgerStatements {
             UPDATE records SET epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
                 result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
                 language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24,
-                signed_url = ?25
+                signed_url = ?25, companion = ?26, corrections = ?27
             WHERE sequence = ?1
             """)
         updateRecord = try prepare(
@@ -46,7 +46,7 @@ struct LedgerStatements {
                 epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
                 result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
                 language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24,
-                signed_url = ?25
+                signed_url = ?25, companion = ?26, corrections = ?27
             WHERE sequence = ?1
             """)
         deleteRecord = try prepare("DELETE FROM records WHERE sequence = ?")

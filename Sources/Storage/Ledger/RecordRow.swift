@@ -40,7 +40,8 @@ extension RecordRow {
     private static let columnNames = [
         "sequence", "key", "batch", "language", "first_page", "last_page", "priority", "size", "modified", "epoch",
         "outcome", "attempts", "failures", "failed_attempt", "failure_code", "result", "digest", "divergent",
-        "checksum", "failure_detail", "runner", "origin", "tag", "cohorts", "signed_url", "source",
+        "checksum", "failure_detail", "runner", "origin", "tag", "cohorts", "signed_url", "companion",
+        "corrections", "source",
     ]
 
     /// Reads the current row of a statement that selects `columns` first.
@@ -83,11 +84,14 @@ extension RecordRow {
         record = Record(
             key: JobKey(keyBits),
             specification: JobSpecification(
-                batch: batch, source: SourceReference(bytes: row.bytes(25)), pages: pages, language: language,
+                batch: batch, source: SourceReference(bytes: row.bytes(27)), pages: pages, language: language,
                 priority: Int(row.integer(6)), fingerprint: fingerprint, origin: origin,
                 signedURL: row.isNull(24) ? nil : SignedURL(stored: row.bytes(24))),
             epoch: epoch, outcome: outcome, attempts: attempts, runner: runner, failures: failures,
             lastFailure: lastFailure, resultDigest: row.bits(16), cohorts: cohorts)
+        if !row.isNull(25) { record.specification.companion = row.bytes(25) }
+        // Damaged bytes fail the checksum.
+        if !row.isNull(26) { record.corrections = Corrections(bytes: row.bytes(26)) ?? .none }
         resultID = row.optionalInteger(15)
         isDivergent = row.integer(17) != 0
         guard checksum(numbers) == row.integer(18),
@@ -98,7 +102,7 @@ extension RecordRow {
     /// Binds all columns, in the order of `columns`, from parameter 1 on.
     func bindAll(to statement: SQLStatement, _ numbers: RowNumbers) {
         bindAllButSource(to: statement, numbers)
-        statement.bind(26, record.specification.source.bytes)
+        statement.bind(28, record.specification.source.bytes)
     }
 
     /// The same for an update, whose statement has no last parameter.
@@ -139,6 +143,12 @@ extension RecordRow {
         if let tag = specification.fingerprint?.tag { statement.bind(23, tag) } else { statement.bindNull(23) }
         statement.bind(24, Int64(bitPattern: record.cohorts.packed))
         if let signed = specification.signedURL { statement.bind(25, signed.stored) } else { statement.bindNull(25) }
+        if specification.companion.isEmpty {
+            statement.bindNull(26)
+        } else {
+            statement.bind(26, specification.companion)
+        }
+        if record.corrections.isEmpty { statement.bindNull(27) } else { statement.bind(27, record.corrections.bytes) }
     }
 
     /// Covers every column but itself.
@@ -174,6 +184,8 @@ extension RecordRow {
         }
         if record.cohorts != .any { sum.combine(record.cohorts.packed) }
         if let signed = specification.signedURL { sum.combine(signed.stored) }
+        if !specification.companion.isEmpty { sum.combine([0] + specification.companion) }
+        if !record.corrections.isEmpty { sum.combine([1] + record.corrections.bytes) }
         return sum.value
     }
 }

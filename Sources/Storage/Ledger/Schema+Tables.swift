@@ -35,7 +35,8 @@ extension Schema {
             checksum INTEGER NOT NULL,
             -- The columns before these long values are read without their overflow pages.
             failure_detail TEXT, source BLOB NOT NULL,
-            runner INTEGER, origin INTEGER, tag BLOB, cohorts INTEGER NOT NULL DEFAULT 0, signed_url BLOB) STRICT;
+            runner INTEGER, origin INTEGER, tag BLOB, cohorts INTEGER NOT NULL DEFAULT 0, signed_url BLOB,
+            companion BLOB, corrections BLOB) STRICT;
         CREATE INDEX queue ON records(priority DESC) WHERE outcome = 0;
         CREATE INDEX ended ON records(batch, outcome) WHERE outcome IN (1, 2);
         CREATE TABLE results(

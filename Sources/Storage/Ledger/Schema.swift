@@ -34,14 +34,14 @@ package struct Schema: Sendable {
 
     /// A new version needs both a migration and the same change in `tables`; MigrationTests compares their results.
     package static let current = Schema(
-        version: 12, creation: tables,
+        version: 13, creation: tables,
         migrations: [
             1: Migration(sql: version2, completion: addChecksums), 2: Migration(stringLiteral: version3),
             3: Migration(stringLiteral: version4), 4: Migration(stringLiteral: version5),
             5: Migration(stringLiteral: version6), 6: Migration(stringLiteral: version7),
             7: Migration(stringLiteral: version8), 8: Migration(sql: version9, completion: addHoldings),
             9: Migration(stringLiteral: version10), 10: Migration(sql: version11, completion: addParts),
-            11: Migration(stringLiteral: version12),
+            11: Migration(stringLiteral: version12), 12: Migration(stringLiteral: version13),
         ])
 
     /// `PRAGMA application_id` of a ledger: "OCRl".
@@ -142,6 +142,12 @@ package struct Schema: Sendable {
 
     /// The URL with its secret, of jobs that are named without it.
     private static let version12 = "ALTER TABLE records ADD COLUMN signed_url BLOB;"
+
+    /// The other readings of a job's pages: existing OCR, and what people have corrected.
+    private static let version13: String = """
+        ALTER TABLE records ADD COLUMN companion BLOB;
+        ALTER TABLE records ADD COLUMN corrections BLOB;
+        """
 
     /// What no version depends on, so that an earlier program still opens the file. Every program keeps up an index,
     /// `epochs` is corrected at startup, and a row of `earlier` is checked against its record before it is used.

@@ -272,6 +272,8 @@ package struct Submission: Hashable, Sendable {
     package var keepsOtherOrigin: Bool = false
     /// Whether a drain of the submitting node waits for its command, and then lists the files again. Not sent to peers.
     package var holdsDrain: Bool = false
+    /// Are added to the job in any case.
+    package var corrections: Corrections = .none
 
     /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
     private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }
@@ -288,6 +290,7 @@ package struct Submission: Hashable, Sendable {
         self.fileEpoch = fileEpoch
         self.isBeyondEnd = isBeyondEnd
         boxedSinkEntry = sinkEntry.map(Boxed.copy)
+        corrections = sinkEntry?.record.corrections ?? .none
     }
 }
 
@@ -370,7 +373,10 @@ package struct GrantedJob: Hashable, Sendable {
     package let isSpeculative: Bool
 
     package init(record: Record, isSpeculative: Bool) {
-        self.record = record
+        var job: Record = record
+        // A grant has many jobs, and the replicas apply the corrections to whatever result they get.
+        job.corrections = .none
+        self.record = job
         self.isSpeculative = isSpeculative
     }
 }

@@ -79,6 +79,12 @@ package struct SinkEntry: Hashable, Sendable {
             && (record.epoch, record.outcome) > (other.epoch, other.outcome)
     }
 
+    /// Whether this has corrections that a record of the same pages lacks.
+    package func corrects(_ other: Record) -> Bool {
+        record.specification.pages == other.specification.pages
+            && other.corrections.union(record.corrections) != other.corrections
+    }
+
     /// Whether this delivers an ended job, or makes it obsolete. A job's epoch may rise without a new text.
     package func accountsFor(_ ended: Record) -> Bool {
         guard record.specification.pages == ended.specification.pages else { return false }

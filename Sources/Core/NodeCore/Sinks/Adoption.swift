@@ -110,6 +110,7 @@ package struct Adoption: Sendable {
             let epoch = isChanged ? NextEpoch.changedFile(after: head?.record.epoch ?? 0) : 0
             let line: Known? = head.flatMap { $0.isJournalled || $0.isPDFPending ? nil : $0 }
             first = submission(submitted, epoch: epoch, line, like: entry)
+            first.corrections = head?.record.corrections ?? .none
             acceptance = Record(
                 key: entry.key, specification: submitted, epoch: epoch,
                 outcome: entry.rejection == nil ? .pending : .failed,
@@ -159,10 +160,12 @@ package struct Adoption: Sendable {
                 isRestored = true
             }
         }
-        return Submission(
+        var submission = Submission(
             key: formats.key(specification.batch, specification.source, specification.pages),
             specification: specification, fileEpoch: epoch, rejection: rejection, sinkEntry: sinkEntry,
             isRestored: isRestored)
+        submission.corrections = known?.record.corrections ?? .none
+        return submission
     }
 
     /// A further part as the run of the first one would submit it.
@@ -192,6 +195,7 @@ package struct Adoption: Sendable {
             key: formats.key(submitted.batch, submitted.source, specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
+        record.corrections = old.corrections
         if job.kind == .unversioned, let stub = job.stub {
             record.end(with: stub, damage: summary?.recordedDamage(firstPage: specification.pages.firstPage))
         }

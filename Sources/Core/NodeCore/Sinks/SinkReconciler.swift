@@ -22,7 +22,7 @@ package enum SinkReconciler {
             if isLost(record, among: states) { found.lost.append(record) }
             if hasDiverged(record, among: states) {
                 found.diverged = found.diverged ?? source
-            } else if states.contains(where: { $0.supersedes(record) }) {
+            } else if states.contains(where: { $0.supersedes(record) || $0.corrects(record) }) {
                 found.behind.append(source)
             }
         }

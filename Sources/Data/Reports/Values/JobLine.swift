@@ -37,6 +37,8 @@ package struct JobLine: Sendable {
     package var isRejected: Bool = false
     /// Why pages of a done job were not read; empty if all were.
     package var unreadCodes: [Failure.Code] = []
+    /// The corrections of its lines that have not been replaced.
+    package var correctionCount: Int = 0
     /// Only for `JobQuery.below`.
     package var review: PageReview?
 

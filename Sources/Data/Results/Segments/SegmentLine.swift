@@ -43,9 +43,13 @@ package struct SegmentRecord: Hashable, Sendable {
             (output.kind.rawValue, JSONValue.text(Data(output.bytes).base64EncodedString()))
         }
         let models: [[UInt8]] = record.result?.pages.map(\.model) ?? []
-        let stored: [(String, JSONValue)] =
+        var stored: [(String, JSONValue)] =
             models.allSatisfy(\.isEmpty)
             ? [] : [("page_models", .array(models.map { .text(Data($0).base64EncodedString()) }))]
+        if let pages = record.result?.pages, pages.contains(where: { $0.corrected != nil }) {
+            let texts: [String] = pages.map { Data($0.corrected?.bytes ?? []).base64EncodedString() }
+            stored.append(("page_corrections", .array(texts.map(JSONValue.text))))
+        }
         var bytes: [UInt8] = []
         JSONValue.object(
             record.columns + record.details + [
@@ -212,6 +216,7 @@ struct SegmentFields: Decodable {
     let outputs: [String: String]
     /// One for each page, or none.
     let pageModels: [Data]
+    let pageCorrections: [Data]
     /// Where there is more than one; else the line itself is the page.
     let pageResults: [ReadPage]?
     let onlyPage: ReadPage?
@@ -224,6 +229,7 @@ struct SegmentFields: Decodable {
         case pageResults = "page_results"
         case sourceVersion = "source_version"
         case pageModels = "page_models"
+        case pageCorrections = "page_corrections"
     }
 
     init(from decoder: any Decoder) throws {
@@ -250,6 +256,7 @@ struct SegmentFields: Decodable {
         sourceVersion = try values.decodeIfPresent(String.self, forKey: .sourceVersion)
         outputs = try values.decodeIfPresent([String: String].self, forKey: .outputs) ?? [:]
         pageModels = try values.decodeIfPresent([Data].self, forKey: .pageModels) ?? []
+        pageCorrections = try values.decodeIfPresent([Data].self, forKey: .pageCorrections) ?? []
         pageResults = try values.decodeIfPresent([ReadPage].self, forKey: .pageResults)
         onlyPage = outcome == Outcome.done.name && pageResults == nil ? try ReadPage(from: decoder) : nil
     }
@@ -291,6 +298,9 @@ struct SegmentFields: Decodable {
                     notes: notes)
             }
             for (index, model) in zip(results.indices, pageModels) { results[index].model = Array(model) }
+            for (index, bytes) in zip(results.indices, pageCorrections) {
+                results[index].corrected = CorrectedPage(bytes: bytes)
+            }
             var bodies: [OutputBody] = []
             for kind in Profile.Output.allCases {
                 guard let text = outputs[kind.rawValue] else { continue }

@@ -55,7 +55,7 @@ extension SinkEntry {
             result.outputs = []
             guard let digest = read.digest, let body = try? ResultCodec.encode(result).body else { throw damaged }
             stub = ResultCodec.stub(of: StoredResult(digest: digest, body: body))
-            record.resultDigest = digest
+            (record.resultDigest, record.corrections) = (digest, result.corrections)
         } else if let failure = job.failure {
             record.lastFailure = AttemptFailure(attempt: outcome == .failed ? record.attempts : 0, failure: failure)
         }

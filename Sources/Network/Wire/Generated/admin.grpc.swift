@@ -146,6 +146,19 @@ package enum Ocr_V1_Admin: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "Correct" metadata.
+        package enum Correct: Sendable {
+            /// Request type for "Correct".
+            package typealias Input = Ocr_V1_CorrectRequest
+            /// Response type for "Correct".
+            package typealias Output = Ocr_V1_CountResponse
+            /// Descriptor for "Correct".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "Correct",
+                type: .unary
+            )
+        }
         /// Namespace for "Redo" metadata.
         package enum Redo: Sendable {
             /// Request type for "Redo".
@@ -404,6 +417,7 @@ package enum Ocr_V1_Admin: Sendable {
             Retry.descriptor,
             Cancel.descriptor,
             Relabel.descriptor,
+            Correct.descriptor,
             Redo.descriptor,
             Pause.descriptor,
             Resume.descriptor,
@@ -590,6 +604,24 @@ extension Ocr_V1_Admin {
         /// - Returns: A streaming response of `Ocr_V1_CountResponse` messages.
         func relabel(
             request: GRPCCore.StreamingServerRequest<Ocr_V1_RelabelRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse>
+
+        /// Handle the "Correct" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds corrections to a done job. Answers when they are replicated.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_CorrectRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_CountResponse` messages.
+        func correct(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_CorrectRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse>
 
@@ -1066,6 +1098,24 @@ extension Ocr_V1_Admin {
         /// - Returns: A response containing a single `Ocr_V1_CountResponse` message.
         func relabel(
             request: GRPCCore.ServerRequest<Ocr_V1_RelabelRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Ocr_V1_CountResponse>
+
+        /// Handle the "Correct" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds corrections to a done job. Answers when they are replicated.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_CorrectRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Ocr_V1_CountResponse` message.
+        func correct(
+            request: GRPCCore.ServerRequest<Ocr_V1_CorrectRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Ocr_V1_CountResponse>
 
@@ -1546,6 +1596,24 @@ extension Ocr_V1_Admin {
             context: GRPCCore.ServerContext
         ) async throws -> Ocr_V1_CountResponse
 
+        /// Handle the "Correct" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds corrections to a done job. Answers when they are replicated.
+        ///
+        /// - Parameters:
+        ///   - request: A `Ocr_V1_CorrectRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Ocr_V1_CountResponse` to respond with.
+        func correct(
+            request: Ocr_V1_CorrectRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Ocr_V1_CountResponse
+
         /// Handle the "Redo" method.
         ///
         /// > Source IDL Documentation:
@@ -1983,6 +2051,17 @@ extension Ocr_V1_Admin.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.Correct.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_CorrectRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_CountResponse>(),
+            handler: { request, context in
+                try await self.correct(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Ocr_V1_Admin.Method.Redo.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_RedoRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_RedoProgress>(),
@@ -2279,6 +2358,17 @@ extension Ocr_V1_Admin.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse> {
         let response = try await self.relabel(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func correct(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_CorrectRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse> {
+        let response = try await self.correct(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -2620,6 +2710,19 @@ extension Ocr_V1_Admin.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Ocr_V1_CountResponse> {
         return GRPCCore.ServerResponse<Ocr_V1_CountResponse>(
             message: try await self.relabel(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func correct(
+        request: GRPCCore.ServerRequest<Ocr_V1_CorrectRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Ocr_V1_CountResponse> {
+        return GRPCCore.ServerResponse<Ocr_V1_CountResponse>(
+            message: try await self.correct(
                 request: request.message,
                 context: context
             ),
@@ -3100,6 +3203,29 @@ extension Ocr_V1_Admin {
         func relabel<Result>(
             request: GRPCCore.ClientRequest<Ocr_V1_RelabelRequest>,
             serializer: some GRPCCore.MessageSerializer<Ocr_V1_RelabelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_CountResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Correct" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds corrections to a done job. Answers when they are replicated.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_CorrectRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_CorrectRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_CountResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func correct<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_CorrectRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_CorrectRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_CountResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result
@@ -3815,6 +3941,40 @@ extension Ocr_V1_Admin {
             try await self.client.unary(
                 request: request,
                 descriptor: Ocr_V1_Admin.Method.Relabel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Correct" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds corrections to a done job. Answers when they are replicated.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_CorrectRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_CorrectRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_CountResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func correct<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_CorrectRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_CorrectRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_CountResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.Correct.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -4675,6 +4835,35 @@ extension Ocr_V1_Admin.ClientProtocol {
         )
     }
 
+    /// Call the "Correct" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds corrections to a done job. Answers when they are replicated.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Ocr_V1_CorrectRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func correct<Result>(
+        request: GRPCCore.ClientRequest<Ocr_V1_CorrectRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.correct(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_CorrectRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_CountResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "Redo" method.
     ///
     /// > Source IDL Documentation:
@@ -5463,6 +5652,39 @@ extension Ocr_V1_Admin.ClientProtocol {
             metadata: metadata
         )
         return try await self.relabel(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Correct" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds corrections to a done job. Answers when they are replicated.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func correct<Result>(
+        _ message: Ocr_V1_CorrectRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Ocr_V1_CorrectRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.correct(
             request: request,
             options: options,
             onResponse: handleResponse

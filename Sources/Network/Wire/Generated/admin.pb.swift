@@ -2190,6 +2190,9 @@ package nonisolated struct Ocr_V1_SubmitEntry: Sendable {
   /// Clears the value of `tag`. Subsequent reads from it will return its default value.
   package mutating func clearTag() {self._tag = nil}
 
+  /// JobSpecification.companion.
+  package var companion: Data = Data()
+
   /// Why the input cannot be processed: it becomes a failed job.
   package var failure: Ocr_V1_FailureMessage {
     get {_failure ?? Ocr_V1_FailureMessage()}
@@ -3050,6 +3053,12 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   /// Clears the value of `content`. Subsequent reads from it will return its default value.
   package mutating func clearContent() {_uniqueStorage()._content = nil}
 
+  /// The corrections of its lines that have not been replaced.
+  package var correctionCount: UInt32 {
+    get {_storage._correctionCount}
+    set {_uniqueStorage()._correctionCount = newValue}
+  }
+
   /// Of the worst page, and in a file of several pages the numbers of all that are below the confidence that was asked for. Only
   /// where one was.
   package var confidence: Float {
@@ -3225,6 +3234,9 @@ package nonisolated struct Ocr_V1_ShowRequest: Sendable {
 
   /// The current parts of the one file that `job`, or `source` with `batch`, names; without results or replicas.
   package var currentFile: Bool = false
+
+  /// With `with_result`: texts that have left the cluster are read from the sink.
+  package var wholeResults: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3432,11 +3444,33 @@ package nonisolated struct Ocr_V1_JobDetail: @unchecked Sendable {
     set {_uniqueStorage()._signedURL = newValue}
   }
 
+  /// JobSpecification.companion. Never passed on to callers of the HTTP API.
+  package var companion: Data {
+    get {_storage._companion}
+    set {_uniqueStorage()._companion = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Ocr_V1_CorrectRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 32 hexadecimal digits.
+  package var job: String = String()
+
+  /// Corrections.bytes.
+  package var corrections: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Ocr_V1_RetryRequest: Sendable {
@@ -7772,7 +7806,7 @@ nonisolated extension Ocr_V1_SubmitChunk: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitEntry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}language\0\u{1}priority\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}tag\0\u{2}\u{18}failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}language\0\u{1}priority\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}tag\0\u{1}companion\0\u{2}\u{17}failure\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7786,6 +7820,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularInt64Field(value: &self._byteCount) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self._modifiedNanoseconds) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self._tag) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.companion) }()
       case 30: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       default: break
       }
@@ -7815,6 +7850,9 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._tag {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
     } }()
+    if !self.companion.isEmpty {
+      try visitor.visitSingularBytesField(value: self.companion, fieldNumber: 7)
+    }
     try { if let v = self._failure {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
     } }()
@@ -7828,6 +7866,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._byteCount != rhs._byteCount {return false}
     if lhs._modifiedNanoseconds != rhs._modifiedNanoseconds {return false}
     if lhs._tag != rhs._tag {return false}
+    if lhs.companion != rhs.companion {return false}
     if lhs._failure != rhs._failure {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -8978,7 +9017,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{2}\u{19}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{3}ambiguous_pages\0\u{1}reviewed\0\u{2}\u{5}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{1}content\0\u{3}correction_count\0\u{2}\u{18}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{3}ambiguous_pages\0\u{1}reviewed\0\u{2}\u{5}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8996,6 +9035,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _damage: String? = nil
     var _version: UInt64? = nil
     var _content: Data? = nil
+    var _correctionCount: UInt32 = 0
     var _confidence: Float? = nil
     var _poorPages: [UInt32] = []
     var _unreadInkPages: [UInt32] = []
@@ -9033,6 +9073,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _damage = source._damage
       _version = source._version
       _content = source._content
+      _correctionCount = source._correctionCount
       _confidence = source._confidence
       _poorPages = source._poorPages
       _unreadInkPages = source._unreadInkPages
@@ -9078,6 +9119,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._damage) }()
         case 14: try { try decoder.decodeSingularFixed64Field(value: &_storage._version) }()
         case 15: try { try decoder.decodeSingularBytesField(value: &_storage._content) }()
+        case 16: try { try decoder.decodeSingularUInt32Field(value: &_storage._correctionCount) }()
         case 40: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
         case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
@@ -9147,6 +9189,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._content {
         try visitor.visitSingularBytesField(value: v, fieldNumber: 15)
       } }()
+      if _storage._correctionCount != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._correctionCount, fieldNumber: 16)
+      }
       try { if let v = _storage._confidence {
         try visitor.visitSingularFloatField(value: v, fieldNumber: 40)
       } }()
@@ -9207,6 +9252,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._damage != rhs_storage._damage {return false}
         if _storage._version != rhs_storage._version {return false}
         if _storage._content != rhs_storage._content {return false}
+        if _storage._correctionCount != rhs_storage._correctionCount {return false}
         if _storage._confidence != rhs_storage._confidence {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}
@@ -9305,7 +9351,7 @@ nonisolated extension Ocr_V1_FailureMessage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ShowRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}with_result\0\u{3}current_file\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}with_result\0\u{3}current_file\0\u{3}whole_results\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9318,6 +9364,7 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.withResult) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.currentFile) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.wholeResults) }()
       default: break
       }
     }
@@ -9343,6 +9390,9 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if self.currentFile != false {
       try visitor.visitSingularBoolField(value: self.currentFile, fieldNumber: 5)
     }
+    if self.wholeResults != false {
+      try visitor.visitSingularBoolField(value: self.wholeResults, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9352,6 +9402,7 @@ nonisolated extension Ocr_V1_ShowRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._batch != rhs._batch {return false}
     if lhs.withResult != rhs.withResult {return false}
     if lhs.currentFile != rhs.currentFile {return false}
+    if lhs.wholeResults != rhs.wholeResults {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9394,7 +9445,7 @@ nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0\u{3}signed_url\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0\u{3}signed_url\0\u{1}companion\0")
 
   fileprivate class _StorageClass {
     var _line: Ocr_V1_JobLine? = nil
@@ -9416,6 +9467,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _secondBatch: String? = nil
     var _originID: String? = nil
     var _signedURL: Data = Data()
+    var _companion: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9445,6 +9497,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       _secondBatch = source._secondBatch
       _originID = source._originID
       _signedURL = source._signedURL
+      _companion = source._companion
     }
   }
 
@@ -9482,6 +9535,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._secondBatch) }()
         case 190: try { try decoder.decodeSingularStringField(value: &_storage._originID) }()
         case 191: try { try decoder.decodeSingularBytesField(value: &_storage._signedURL) }()
+        case 192: try { try decoder.decodeSingularBytesField(value: &_storage._companion) }()
         default: break
         }
       }
@@ -9551,6 +9605,9 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._signedURL.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._signedURL, fieldNumber: 191)
       }
+      if !_storage._companion.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._companion, fieldNumber: 192)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9579,10 +9636,46 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._secondBatch != rhs_storage._secondBatch {return false}
         if _storage._originID != rhs_storage._originID {return false}
         if _storage._signedURL != rhs_storage._signedURL {return false}
+        if _storage._companion != rhs_storage._companion {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_CorrectRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CorrectRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}corrections\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.corrections) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    if !self.corrections.isEmpty {
+      try visitor.visitSingularBytesField(value: self.corrections, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_CorrectRequest, rhs: Ocr_V1_CorrectRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.corrections != rhs.corrections {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

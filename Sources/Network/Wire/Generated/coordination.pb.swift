@@ -371,6 +371,9 @@ package nonisolated struct Ocr_V1_SpecificationMessage: Sendable {
   /// SignedURL.stored; empty where the source is fetched as it is named.
   package var signedURL: Data = Data()
 
+  /// JobSpecification.companion.
+  package var companion: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -463,6 +466,12 @@ package nonisolated struct Ocr_V1_RecordMessage: @unchecked Sendable {
   package var cohorts: UInt64 {
     get {_storage._cohorts}
     set {_uniqueStorage()._cohorts = newValue}
+  }
+
+  /// Corrections.bytes.
+  package var corrections: Data {
+    get {_storage._corrections}
+    set {_uniqueStorage()._corrections = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -933,6 +942,12 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
   package var keepsOtherOrigin: Bool {
     get {_storage._keepsOtherOrigin}
     set {_uniqueStorage()._keepsOtherOrigin = newValue}
+  }
+
+  /// Corrections.bytes.
+  package var corrections: Data {
+    get {_storage._corrections}
+    set {_uniqueStorage()._corrections = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1825,7 +1840,7 @@ nonisolated extension Ocr_V1_FingerprintMessage: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SpecificationMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}language\0\u{1}priority\0\u{1}fingerprint\0\u{1}origin\0\u{3}signed_url\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}language\0\u{1}priority\0\u{1}fingerprint\0\u{1}origin\0\u{3}signed_url\0\u{1}companion\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1843,6 +1858,7 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
       case 8: try { try decoder.decodeSingularMessageField(value: &self._fingerprint) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
       case 10: try { try decoder.decodeSingularBytesField(value: &self.signedURL) }()
+      case 11: try { try decoder.decodeSingularBytesField(value: &self.companion) }()
       default: break
       }
     }
@@ -1883,6 +1899,9 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
     if !self.signedURL.isEmpty {
       try visitor.visitSingularBytesField(value: self.signedURL, fieldNumber: 10)
     }
+    if !self.companion.isEmpty {
+      try visitor.visitSingularBytesField(value: self.companion, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1897,6 +1916,7 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
     if lhs._fingerprint != rhs._fingerprint {return false}
     if lhs.origin != rhs.origin {return false}
     if lhs.signedURL != rhs.signedURL {return false}
+    if lhs.companion != rhs.companion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1944,7 +1964,7 @@ nonisolated extension Ocr_V1_AttemptFailureMessage: SwiftProtobuf.Message, Swift
 
 nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecordMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}epoch\0\u{1}outcome\0\u{1}attempts\0\u{1}runner\0\u{1}failures\0\u{3}last_failure\0\u{3}result_digest\0\u{1}cohorts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}epoch\0\u{1}outcome\0\u{1}attempts\0\u{1}runner\0\u{1}failures\0\u{3}last_failure\0\u{3}result_digest\0\u{1}cohorts\0\u{1}corrections\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -1957,6 +1977,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
     var _lastFailure: Ocr_V1_AttemptFailureMessage? = nil
     var _resultDigest: Data = Data()
     var _cohorts: UInt64 = 0
+    var _corrections: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1977,6 +1998,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
       _lastFailure = source._lastFailure
       _resultDigest = source._resultDigest
       _cohorts = source._cohorts
+      _corrections = source._corrections
     }
   }
 
@@ -2005,6 +2027,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailure) }()
         case 9: try { try decoder.decodeSingularBytesField(value: &_storage._resultDigest) }()
         case 10: try { try decoder.decodeSingularFixed64Field(value: &_storage._cohorts) }()
+        case 11: try { try decoder.decodeSingularBytesField(value: &_storage._corrections) }()
         default: break
         }
       }
@@ -2047,6 +2070,9 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._cohorts != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._cohorts, fieldNumber: 10)
       }
+      if !_storage._corrections.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._corrections, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2066,6 +2092,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._lastFailure != rhs_storage._lastFailure {return false}
         if _storage._resultDigest != rhs_storage._resultDigest {return false}
         if _storage._cohorts != rhs_storage._cohorts {return false}
+        if _storage._corrections != rhs_storage._corrections {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2888,7 +2915,7 @@ nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, Swif
 
 nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0\u{3}keeps_other_origin\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0\u{3}keeps_other_origin\0\u{1}corrections\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -2899,6 +2926,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     var _sunk: Ocr_V1_CopyMessage? = nil
     var _isRestored: Bool = false
     var _keepsOtherOrigin: Bool = false
+    var _corrections: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2917,6 +2945,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       _sunk = source._sunk
       _isRestored = source._isRestored
       _keepsOtherOrigin = source._keepsOtherOrigin
+      _corrections = source._corrections
     }
   }
 
@@ -2943,6 +2972,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sunk) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isRestored) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._keepsOtherOrigin) }()
+        case 13: try { try decoder.decodeSingularBytesField(value: &_storage._corrections) }()
         default: break
         }
       }
@@ -2979,6 +3009,9 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       if _storage._keepsOtherOrigin != false {
         try visitor.visitSingularBoolField(value: _storage._keepsOtherOrigin, fieldNumber: 12)
       }
+      if !_storage._corrections.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._corrections, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2996,6 +3029,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         if _storage._sunk != rhs_storage._sunk {return false}
         if _storage._isRestored != rhs_storage._isRestored {return false}
         if _storage._keepsOtherOrigin != rhs_storage._keepsOtherOrigin {return false}
+        if _storage._corrections != rhs_storage._corrections {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -706,6 +706,9 @@ package nonisolated struct Ocr_V1_ReadSourceRequest: Sendable {
   /// An origin that has handed files over, and lacks the submitted version, answers "not found".
   package var prefersCopy: Bool = false
 
+  /// The existing OCR of the job is wanted, not its file.
+  package var companion: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2428,7 +2431,7 @@ nonisolated extension Ocr_V1_DeliverResponse: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadSourceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}fingerprint\0\u{3}digest_only\0\u{3}prefers_copy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}fingerprint\0\u{3}digest_only\0\u{3}prefers_copy\0\u{1}companion\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2445,6 +2448,7 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
       case 7: try { try decoder.decodeSingularMessageField(value: &self._fingerprint) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.digestOnly) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.prefersCopy) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.companion) }()
       default: break
       }
     }
@@ -2482,6 +2486,9 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
     if self.prefersCopy != false {
       try visitor.visitSingularBoolField(value: self.prefersCopy, fieldNumber: 9)
     }
+    if self.companion != false {
+      try visitor.visitSingularBoolField(value: self.companion, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2495,6 +2502,7 @@ nonisolated extension Ocr_V1_ReadSourceRequest: SwiftProtobuf.Message, SwiftProt
     if lhs._fingerprint != rhs._fingerprint {return false}
     if lhs.digestOnly != rhs.digestOnly {return false}
     if lhs.prefersCopy != rhs.prefersCopy {return false}
+    if lhs.companion != rhs.companion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -134,69 +134,100 @@ package nonisolated struct Ocr_V1_OutputMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_PageMessage: Sendable {
+package nonisolated struct Ocr_V1_PageMessage: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var text: String = String()
+  package var text: String {
+    get {_storage._text}
+    set {_uniqueStorage()._text = newValue}
+  }
 
   /// Left out where there is no word.
   package var confidence: Float {
-    get {_confidence ?? 0}
-    set {_confidence = newValue}
+    get {_storage._confidence ?? 0}
+    set {_uniqueStorage()._confidence = newValue}
   }
   /// Returns true if `confidence` has been explicitly set.
-  package var hasConfidence: Bool {self._confidence != nil}
+  package var hasConfidence: Bool {_storage._confidence != nil}
   /// Clears the value of `confidence`. Subsequent reads from it will return its default value.
-  package mutating func clearConfidence() {self._confidence = nil}
+  package mutating func clearConfidence() {_uniqueStorage()._confidence = nil}
 
-  package var wordCount: UInt32 = 0
+  package var wordCount: UInt32 {
+    get {_storage._wordCount}
+    set {_uniqueStorage()._wordCount = newValue}
+  }
 
-  package var width: UInt32 = 0
+  package var width: UInt32 {
+    get {_storage._width}
+    set {_uniqueStorage()._width = newValue}
+  }
 
-  package var height: UInt32 = 0
+  package var height: UInt32 {
+    get {_storage._height}
+    set {_uniqueStorage()._height = newValue}
+  }
 
-  package var dpi: UInt32 = 0
+  package var dpi: UInt32 {
+    get {_storage._dpi}
+    set {_uniqueStorage()._dpi = newValue}
+  }
 
   /// 0, 90, 180 or 270.
-  package var rotationDegrees: UInt32 = 0
+  package var rotationDegrees: UInt32 {
+    get {_storage._rotationDegrees}
+    set {_uniqueStorage()._rotationDegrees = newValue}
+  }
 
-  package var isBlank: Bool = false
+  package var isBlank: Bool {
+    get {_storage._isBlank}
+    set {_uniqueStorage()._isBlank = newValue}
+  }
 
   /// Left out where nothing was to be found out.
   package var findings: Ocr_V1_FindingsMessage {
-    get {_findings ?? Ocr_V1_FindingsMessage()}
-    set {_findings = newValue}
+    get {_storage._findings ?? Ocr_V1_FindingsMessage()}
+    set {_uniqueStorage()._findings = newValue}
   }
   /// Returns true if `findings` has been explicitly set.
-  package var hasFindings: Bool {self._findings != nil}
+  package var hasFindings: Bool {_storage._findings != nil}
   /// Clears the value of `findings`. Subsequent reads from it will return its default value.
-  package mutating func clearFindings() {self._findings = nil}
+  package mutating func clearFindings() {_uniqueStorage()._findings = nil}
 
   /// Left out where there is nothing to say. Not part of the digest.
   package var notes: Ocr_V1_NotesMessage {
-    get {_notes ?? Ocr_V1_NotesMessage()}
-    set {_notes = newValue}
+    get {_storage._notes ?? Ocr_V1_NotesMessage()}
+    set {_uniqueStorage()._notes = newValue}
   }
   /// Returns true if `notes` has been explicitly set.
-  package var hasNotes: Bool {self._notes != nil}
+  package var hasNotes: Bool {_storage._notes != nil}
   /// Clears the value of `notes`. Subsequent reads from it will return its default value.
-  package mutating func clearNotes() {self._notes = nil}
+  package mutating func clearNotes() {_uniqueStorage()._notes = nil}
 
   /// The words with their layout, as StoredPage codes them with the text. Not part of the digest.
-  package var model: Data = Data()
+  package var model: Data {
+    get {_storage._model}
+    set {_uniqueStorage()._model = newValue}
+  }
 
   /// The names of the warnings that count as confidence 0, apart from unread ink. Not part of the digest.
-  package var warnings: [String] = []
+  package var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
+  }
+
+  /// CorrectedPage.bytes, if people have corrected the page. Only its corrections are part of the digest.
+  package var corrected: Data {
+    get {_storage._corrected}
+    set {_uniqueStorage()._corrected = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _confidence: Float? = nil
-  fileprivate var _findings: Ocr_V1_FindingsMessage? = nil
-  fileprivate var _notes: Ocr_V1_NotesMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What a reader of a page should know.
@@ -594,88 +625,153 @@ nonisolated extension Ocr_V1_OutputMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PageMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0\u{1}model\0\u{1}warnings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0\u{1}model\0\u{1}warnings\0\u{1}corrected\0")
+
+  fileprivate class _StorageClass {
+    var _text: String = String()
+    var _confidence: Float? = nil
+    var _wordCount: UInt32 = 0
+    var _width: UInt32 = 0
+    var _height: UInt32 = 0
+    var _dpi: UInt32 = 0
+    var _rotationDegrees: UInt32 = 0
+    var _isBlank: Bool = false
+    var _findings: Ocr_V1_FindingsMessage? = nil
+    var _notes: Ocr_V1_NotesMessage? = nil
+    var _model: Data = Data()
+    var _warnings: [String] = []
+    var _corrected: Data = Data()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _text = source._text
+      _confidence = source._confidence
+      _wordCount = source._wordCount
+      _width = source._width
+      _height = source._height
+      _dpi = source._dpi
+      _rotationDegrees = source._rotationDegrees
+      _isBlank = source._isBlank
+      _findings = source._findings
+      _notes = source._notes
+      _model = source._model
+      _warnings = source._warnings
+      _corrected = source._corrected
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.text) }()
-      case 2: try { try decoder.decodeSingularFloatField(value: &self._confidence) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.wordCount) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.width) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.height) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.dpi) }()
-      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.rotationDegrees) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.isBlank) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._findings) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._notes) }()
-      case 11: try { try decoder.decodeSingularBytesField(value: &self.model) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
+        case 2: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._wordCount) }()
+        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._width) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._height) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._dpi) }()
+        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._rotationDegrees) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._isBlank) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._findings) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._notes) }()
+        case 11: try { try decoder.decodeSingularBytesField(value: &_storage._model) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
+        case 13: try { try decoder.decodeSingularBytesField(value: &_storage._corrected) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.text.isEmpty {
-      try visitor.visitSingularStringField(value: self.text, fieldNumber: 1)
-    }
-    try { if let v = self._confidence {
-      try visitor.visitSingularFloatField(value: v, fieldNumber: 2)
-    } }()
-    if self.wordCount != 0 {
-      try visitor.visitSingularUInt32Field(value: self.wordCount, fieldNumber: 3)
-    }
-    if self.width != 0 {
-      try visitor.visitSingularUInt32Field(value: self.width, fieldNumber: 4)
-    }
-    if self.height != 0 {
-      try visitor.visitSingularUInt32Field(value: self.height, fieldNumber: 5)
-    }
-    if self.dpi != 0 {
-      try visitor.visitSingularUInt32Field(value: self.dpi, fieldNumber: 6)
-    }
-    if self.rotationDegrees != 0 {
-      try visitor.visitSingularUInt32Field(value: self.rotationDegrees, fieldNumber: 7)
-    }
-    if self.isBlank != false {
-      try visitor.visitSingularBoolField(value: self.isBlank, fieldNumber: 8)
-    }
-    try { if let v = self._findings {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    try { if let v = self._notes {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
-    if !self.model.isEmpty {
-      try visitor.visitSingularBytesField(value: self.model, fieldNumber: 11)
-    }
-    if !self.warnings.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 12)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._text.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._text, fieldNumber: 1)
+      }
+      try { if let v = _storage._confidence {
+        try visitor.visitSingularFloatField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._wordCount != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._wordCount, fieldNumber: 3)
+      }
+      if _storage._width != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._width, fieldNumber: 4)
+      }
+      if _storage._height != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._height, fieldNumber: 5)
+      }
+      if _storage._dpi != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._dpi, fieldNumber: 6)
+      }
+      if _storage._rotationDegrees != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._rotationDegrees, fieldNumber: 7)
+      }
+      if _storage._isBlank != false {
+        try visitor.visitSingularBoolField(value: _storage._isBlank, fieldNumber: 8)
+      }
+      try { if let v = _storage._findings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      try { if let v = _storage._notes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if !_storage._model.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._model, fieldNumber: 11)
+      }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 12)
+      }
+      if !_storage._corrected.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._corrected, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_PageMessage, rhs: Ocr_V1_PageMessage) -> Bool {
-    if lhs.text != rhs.text {return false}
-    if lhs._confidence != rhs._confidence {return false}
-    if lhs.wordCount != rhs.wordCount {return false}
-    if lhs.width != rhs.width {return false}
-    if lhs.height != rhs.height {return false}
-    if lhs.dpi != rhs.dpi {return false}
-    if lhs.rotationDegrees != rhs.rotationDegrees {return false}
-    if lhs.isBlank != rhs.isBlank {return false}
-    if lhs._findings != rhs._findings {return false}
-    if lhs._notes != rhs._notes {return false}
-    if lhs.model != rhs.model {return false}
-    if lhs.warnings != rhs.warnings {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._text != rhs_storage._text {return false}
+        if _storage._confidence != rhs_storage._confidence {return false}
+        if _storage._wordCount != rhs_storage._wordCount {return false}
+        if _storage._width != rhs_storage._width {return false}
+        if _storage._height != rhs_storage._height {return false}
+        if _storage._dpi != rhs_storage._dpi {return false}
+        if _storage._rotationDegrees != rhs_storage._rotationDegrees {return false}
+        if _storage._isBlank != rhs_storage._isBlank {return false}
+        if _storage._findings != rhs_storage._findings {return false}
+        if _storage._notes != rhs_storage._notes {return false}
+        if _storage._model != rhs_storage._model {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
+        if _storage._corrected != rhs_storage._corrected {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -169,7 +169,7 @@ extension CoordinationMessage {
                 + catalogue.watches.reduce(0) { $0 + $1.approximateByteCount }
         case .admit(let request):
             request.entries.reduce(256) { sum, entry in
-                let job = 128 + entry.specification.source.bytes.count
+                let job = 128 + entry.specification.source.bytes.count + entry.corrections.bytes.count
                 return sum + job + (entry.sinkEntry.map { job + ($0.result?.body.count ?? 0) } ?? 0)
             }
         case .grant(let grant):

@@ -24,10 +24,14 @@ struct KnownResult: Hashable, Sendable {
     func copy(for content: ContentKey) -> StoredResult? {
         guard var result = try? ResultCodec.decode(body), result.isWhole,
             ContentKeys.key(of: result, pages: pages, language: language) == content,
+            // The index may be older than the job's existing OCR.
+            !result.pages.contains(where: { [.existing, .improved].contains($0.notes.textOrigin) }),
             // The first part of a file that was split: the job has to become several itself.
             pages != .all || result.filePageCount == nil,
             recordDigest.map({ $0 == ResultCodec.digest(of: result) }) ?? true
         else { return nil }
+        // Corrections belong to their job. The self-contained PDF of a corrected result is gone.
+        guard result.corrections.isEmpty else { return nil }
         // The job that was recognised, not one that has a copy itself.
         result.reused = result.reused ?? job
         (result.milliseconds, result.pdfFailure) = (0, nil)

@@ -38,7 +38,9 @@ extension AdminService {
     package func show(
         request: Ocr_V1_ShowRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_ShowResponse {
-        try await questions.show(request)
+        var response: Ocr_V1_ShowResponse = try await questions.show(request)
+        if request.wholeResults { try await completeResults(of: &response.jobs) }
+        return response
     }
 
     package func verify(

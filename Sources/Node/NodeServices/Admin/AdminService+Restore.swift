@@ -98,8 +98,8 @@ extension AdminService {
         }
     }
 
-    /// An older primary would admit restored jobs as new ones.
-    private func requireOneVersion() async throws {
+    /// An older primary would admit restored jobs as new ones, and drop corrections.
+    func requireOneVersion() async throws {
         let others = await questions.otherNodes().map(\.member.facts).filter { $0.version != NodeFacts.version }
         guard let other = others.first else { return }
         throw OperationError.refused(
@@ -245,6 +245,7 @@ extension AdminService {
                         fileEpoch: hasEnded ? 0 : copy.record.epoch, sinkEntry: hasEnded ? copy : earlier,
                         isRestored: true)
                 )
+                entries[entries.count - 1].corrections = copy.record.corrections
                 if hasEnded, wasRunning, batch.improves == nil, batch.profile.reader != nil {
                     unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)
                 }
@@ -270,10 +271,11 @@ extension AdminService {
         var specification: JobSpecification = old.specification
         specification.batch = batch
         specification.origin = origin(specification)
-        let record = Record(
+        var record = Record(
             key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
+        record.corrections = old.corrections
         return RecordCopy(sequence: 0, record: record, result: copy.result)
     }
 

@@ -135,6 +135,7 @@ extension NodeAnswers {
         if let fingerprint = record.specification.fingerprint { line.version = fingerprint.version }
         if let reason = record.reason { line.failure = message(reason) }
         if let damage = record.damage { line.damage = damage }
+        if !record.corrections.isEmpty { line.correctionCount = UInt32(clamping: record.corrections.current.count) }
         return line
     }
 
@@ -158,6 +159,7 @@ extension NodeAnswers {
             detail.line = Self.line(origins.explaining(record))
             detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
             if let signed = record.specification.signedURL { detail.signedURL = Data(signed.stored) }
+            detail.companion = Data(record.specification.companion)
             if let fingerprint = record.specification.fingerprint {
                 detail.byteCount = fingerprint.byteCount
                 detail.modifiedNanoseconds = fingerprint.modifiedNanoseconds

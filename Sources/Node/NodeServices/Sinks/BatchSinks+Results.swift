@@ -177,6 +177,7 @@ extension JobResult {
         guard let digest = wholeDigest, let line = lines[digest], line.pages.count == pages.count else { return }
         for index in pages.indices {
             (pages[index].text, pages[index].model) = (line.pages[index].text, line.pages[index].model)
+            pages[index].corrected = line.pages[index].corrected
         }
         (outputs, wholeDigest) = (line.outputs, nil)
     }

@@ -58,7 +58,7 @@ package struct SinkPDFWriter: Sendable {
     /// Files that are written at the same time.
     let concurrency: Int
     let workers: AssemblyPool
-    private let sinks: BatchSinks
+    let sinks: BatchSinks
     private let logger: Logger
     private let waiting = Waiting()
 

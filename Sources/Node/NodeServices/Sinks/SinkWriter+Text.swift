@@ -23,10 +23,14 @@ extension SinkWriter {
         var lastSequence: Int64?
         /// A result that cannot be read: it stays where it is.
         var damage: String?
+        /// Records whose stubs lack some of their corrections. They stay undelivered until those are applied.
+        var uncorrected: [Record] = []
     }
 
     /// Writes the undelivered records of some shards to the batch's sink. Returns why some are left.
-    func writeText(_ batch: Batch, _ shards: ShardSet) async -> String? {
+    ///
+    /// - Parameter sinks: nil while the node shuts down.
+    func writeText(_ batch: Batch, _ shards: ShardSet, sinks: BatchSinks? = nil) async -> String? {
         guard let sink = batch.sink else { return nil }
         var problem: String?
         do {
@@ -59,6 +63,7 @@ extension SinkWriter {
                 for (name, stamps) in bySegment { try await tell(stamps, segment: name) }
                 withTracker(of: batch) { $0.forget(segment.delivered) }
                 problem = segment.damage ?? problem
+                if !segment.uncorrected.isEmpty { try await sinks?.showCorrections(of: segment.uncorrected, in: batch) }
             }
         } catch {
             problem = "\(error)"
@@ -117,6 +122,10 @@ extension SinkWriter {
                 result = try entry.result.map { stored throws(ResultCodecError) in try ResultCodec.decode(stored.body) }
             } catch {
                 segment.damage = "the result of job \(record.key) is damaged: \(error)"
+                continue
+            }
+            if let result, !result.isWhole, result.corrections != record.corrections {
+                segment.uncorrected.append(record)
                 continue
             }
             let concernsPDF: Bool =

@@ -197,7 +197,7 @@ package final class SinkWriter: Sendable {
     private func perform(_ delivery: DeliveryPlanner.DeliveryTask, _ pdfWriter: SinkPDFWriter) async {
         let (problem, backsOff): (String?, Bool) =
             switch delivery.kind {
-            case .text: (await writeText(delivery.batch, delivery.shards), true)
+            case .text: (await writeText(delivery.batch, delivery.shards, sinks: pdfWriter.sinks), true)
             case .pdfs: await writePDFs(delivery.batch, delivery.shards, pdfWriter)
             }
         let (id, now) = (delivery.batch.id, loop.now)

@@ -198,7 +198,12 @@ struct VerifyRun: Sendable {
         guard let detail, detail.hasResult else { return answer.end(.failed, "its result cannot be read any more") }
         let body = Array(detail.result)
         let (first, digest) = try await comparisons.run {
-            let first = try ResultCodec.decode(body)
+            var first = try ResultCodec.decode(body)
+            if !first.corrections.isEmpty {
+                // Only the pages are kept as the machine has read them.
+                first = first.recognised
+                first.outputs = second.outputs
+            }
             return (first, ResultCodec.digest(of: first))
         }
         // The queue has had the job recognised again meanwhile.
