@@ -31,7 +31,7 @@ let popplerFlags: [String] = {
 /// What browsers load from a node; Sources/Interfaces/Dashboard/Serving/StaticFile.swift gives them out.
 let webFiles = [
     "shell.html", "login.html", "style.css", "icon.svg", "main.js", "dom.js", "ask.js", "overview.js", "batch.js",
-    "page.js", "lists.js", "nodes.js", "review.js", "chart.js", "files.js", "upload.js", "viewer.js",
+    "page.js", "lists.js", "nodes.js", "review.js", "chart.js", "files.js", "upload.js", "viewer.js", "editor.js",
 ]
 
 /// The libraries of each package that targets use.
@@ -337,8 +337,8 @@ let package = Package(
             uses:
                 """
                 AdminCodec AsyncHTTPClient ClusterConfiguration ClusterModel GRPCCore GRPCNIOTransportHTTP2
-                ImageSources NIOCore NIOHTTP1 ObjectStorage Reports Results Submission SwiftProtobuf SystemPackage
-                SystemSupport Wire
+                ImageSources NIOCore NIOHTTP1 ObjectStorage PageFormats PageModel Reports Results Submission
+                SwiftProtobuf SystemPackage SystemSupport Wire
                 """),
         library(
             "Sources/Interfaces/Dashboard",

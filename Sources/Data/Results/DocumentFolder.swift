@@ -143,6 +143,32 @@ package final class DocumentFolder {
 
     private static func recipeKey(_ document: [UInt8]) -> UInt64 { WrittenDocuments.key(document + [0]) }
 
+    /// Marks a text as its user's. It stays so even if its corrections give the same bytes, because other options would not.
+    private static func editKey(_ document: [UInt8]) -> UInt64 { WrittenDocuments.key(document + [0, 0]) }
+
+    /// Whether a user has edited a text that was written here.
+    ///
+    /// - Parameter digest: of the file as it is now.
+    private func isEdited(_ document: [UInt8], digest: UInt64?) -> Bool {
+        guard FolderTexts.isText(document), let digest, let own = written[WrittenDocuments.key(document)] else {
+            return false
+        }
+        if digest != own, written[Self.editKey(document)] != 1 { written.note(Self.editKey(document), 1) }
+        return written[Self.editKey(document)] == 1
+    }
+
+    /// The paths of the texts that a user has edited, by their sources. Reads the texts.
+    ///
+    /// - Parameter isWanted: selects sources.
+    package func editedTexts(where isWanted: (SourceReference) -> Bool) -> [SourceReference: [UInt8]] {
+        var paths: [SourceReference: [UInt8]] = [:]
+        for (document, origin) in origins.byDocument where FolderTexts.isText(document) && isWanted(origin.source) {
+            guard isEdited(document, digest: Self.digest(of: document, in: root)) else { continue }
+            paths[origin.source] = path + [Self.slash] + document
+        }
+        return paths
+    }
+
     /// Ends a pass: what it wrote is on disk.
     package func endPass() throws(ExportError) {
         try documents.end(install)
@@ -205,7 +231,9 @@ package final class DocumentFolder {
         var components: [[UInt8]] = document.split(separator: Self.slash).map(Array.init)
         let name: [UInt8] = components.removeLast()
         let folder = try open(components)
-        guard let there = Self.digest(of: name, in: folder), there == written[WrittenDocuments.key(document)] else {
+        guard let there = Self.digest(of: name, in: folder), !isEdited(document, digest: there),
+            there == written[WrittenDocuments.key(document)]
+        else {
             return false
         }
         guard CPath.with(name, { unlinkat(folder, $0, 0) }) == 0 else {
@@ -285,8 +313,11 @@ package final class DocumentFolder {
     /// Moves one finished document to its path in the output folder, unless it is already there or conflicts with the
     /// document of another source.
     private func install(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
-        let components = TreeName.relativePath(
-            of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare, job: finished.job)
+        let components: [[UInt8]] =
+            piece.path
+            ?? TreeName.relativePath(
+                of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare,
+                job: finished.job)
         let name = components.last ?? []
         let document = Array(components.joined(separator: [Self.slash]))
         let key = WrittenDocuments.key(document)
@@ -309,8 +340,9 @@ package final class DocumentFolder {
             // Written before, and not changed by a result since. Whoever edited it keeps that.
             if written[key] == digest { return accept() }
             let there = Self.digest(of: name, in: folder)
-            if there == digest { return accept() }
             let earlier: DocumentOrigins.Origin? = origins.byDocument[document]
+            let isUsers: Bool = isEdited(document, digest: there)
+            if there == digest || isUsers && earlier?.content == origin.content { return accept() }
             if let earlier, earlier.source != origin.source, earlier.content != origin.content,
                 !overwrites || current.contains(key)
             {
@@ -321,9 +353,10 @@ package final class DocumentFolder {
             _ = (CPath.with(name) { fstatat(folder, $0, &old, 0) }, fstatat(finished.folder, piece.file, &new, 0))
             let mayLosePages: Bool =
                 joined[source].map { $0 || earlier?.content != origin.content && new.st_size < old.st_size } ?? false
-            if earlier == nil || there == nil || there != written[key] || mayLosePages {
+            if earlier == nil || there == nil || there != written[key] || mayLosePages || isUsers {
                 try setAside(name, components, in: folder)
             }
+            if isUsers { written.note(Self.editKey(document), 0) }
         }
         let status = piece.file.withCString { from in
             CPath.with(name) { renameat(finished.folder, from, folder, $0) }

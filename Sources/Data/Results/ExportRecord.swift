@@ -27,6 +27,8 @@ package struct ExportRecord: Hashable, Sendable {
     package var joined: JoinedPosition?
     /// Set where the searchable PDF of its document was put together.
     package var pdf: AssembledPDF?
+    /// Set where its document gets a IIIF manifest.
+    package var site: IIIFSite?
 
     /// What its document is named after.
     package var document: SourceReference { joined?.document ?? source }
@@ -112,7 +114,7 @@ package struct ExportRecord: Hashable, Sendable {
         return [reused, ("blank", .bool(result.isEmpty))] + Self.members(result.pages.first?.findings)
             + Self.members(notes) + (pages.count > 1 ? Self.spent(result.pages.flatMap(\.notes.readings)) : [])
             + (result.unreadPageCount > 0 ? [("unread_pages", JSONValue(result.unreadPageCount))] : [])
-            + (pages.count > 1 ? [("page_results", .array(pages))] : [])
+            + Self.corrections(of: result) + (pages.count > 1 ? [("page_results", .array(pages))] : [])
     }
 
     /// Nothing where there is nothing to say.
@@ -134,6 +136,19 @@ package struct ExportRecord: Hashable, Sendable {
         }
         if let enhancement = notes.enhancement { members += Self.members(enhancement) }
         return members + Self.readings(of: notes)
+    }
+
+    /// Nothing where there are none.
+    private static func corrections(of result: JobResult) -> [(String, JSONValue)] {
+        let items: [JSONValue] = result.pages.compactMap(\.corrected).flatMap { page in
+            page.corrections.current.map {
+                .object([
+                    ("page", JSONValue($0.page)), ("recognised", .text($0.recognised)), ("text", JSONValue($0.text)),
+                    ("applied", .bool(!page.hiddenIDs.contains($0.id))),
+                ])
+            }
+        }
+        return items.isEmpty ? [] : [("corrections", .array(items))]
     }
 
     /// Who has read a page besides Tesseract, and what that cost; nothing where nobody has.

@@ -103,7 +103,7 @@ package struct FolderTexts: Sendable {
         problem = try UnfinishedRuns(in: Array(folder.utf8)).problem ?? problem
     }
 
-    private static func isText(_ document: [UInt8]) -> Bool {
+    static func isText(_ document: [UInt8]) -> Bool {
         document.suffix(TreeKind.text.ending.utf8.count).elementsEqual(TreeKind.text.ending.utf8)
     }
 }

@@ -19,7 +19,8 @@ extension RootCommand {
         CommandGroup(
             name: "Result",
             subcommands: [
-                ExportCommand.self, ShowCommand.self, SearchCommand.self, RedoCommand.self, VerifyCommand.self,
+                ExportCommand.self, ShowCommand.self, SearchCommand.self, CorrectCommand.self, RedoCommand.self,
+                VerifyCommand.self,
             ]),
         CommandGroup(
             name: "Cluster",

@@ -45,6 +45,7 @@ struct StaticFile: Sendable {
         "files.js": script(PackageResources.files_js),
         "upload.js": script(PackageResources.upload_js),
         "viewer.js": script(PackageResources.viewer_js),
+        "editor.js": script(PackageResources.editor_js),
     ]
 
     private static func script(_ bytes: [UInt8]) -> StaticFile { StaticFile("text/javascript; charset=utf-8", bytes) }

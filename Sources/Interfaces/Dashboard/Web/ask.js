@@ -69,6 +69,16 @@ export async function change(change) {
   return answer.message;
 }
 
+/**
+ * The lines of a page, after a change to one of them if there is a body.
+ * @param {{job: string, page: number}} page @param {string} [path] below the lines @param {Record<string, any>} [body]
+ */
+export async function lines({ job, page }, path = "", body) {
+  const method = !body ? "GET" : /\d$/.test(path) ? "PUT" : "POST";
+  const headers = { ...body && { "Content-Type": "application/json" }, ...await proof() };
+  return (await load(`./v1/jobs/${job}/pages/${page}/lines${path}`, { method, headers, body: JSON.stringify(body) })).lines;
+}
+
 /** @param {string} path @param {File} file */
 export async function upload(path, file) {
   return load(path, { method: "POST", headers: { "Content-Type": file.type || "application/octet-stream", ...await proof() }, body: file });

@@ -39,16 +39,16 @@ export const thumbnail = ({ job, page }) => h("span.thumbnail", {}, h("img", {
 
 /**
  * The part of a scan around a match, upright, with the match outlined.
- * @param {Place & {corners: number[]}} hit
+ * @param {{job: string, page: number, corners: number[]}} hit
  */
-function strip({ job, page, corners }) {
+export function strip({ job, page, corners }, greatestWidth = MATCH_WIDTH, greatestHeight = MATCH_HEIGHT) {
   const outline = h("span.hit", { hidden: true });
   /** @param {{target: HTMLImageElement}} event */
   const onload = ({ target: image }) => {
     // A browser swaps the sides of a picture that has an orientation tag, unless its style says otherwise.
     const [x, y, rightX, rightY, bottomX, bottomY] = corners.map((share, index) => share * (index % 2 ? image.offsetHeight : image.offsetWidth));
     const [width, height] = [Math.hypot(rightX - x, rightY - y), Math.hypot(bottomX - x, bottomY - y)];
-    const scale = Math.min(MATCH_WIDTH / width, MATCH_HEIGHT / height);
+    const scale = Math.min(greatestWidth / width, greatestHeight / Math.max(height, 1));
     const [middleX, middleY] = [(rightX + bottomX) / 2, (rightY + bottomY) / 2];
     image.style.transform = `scale(${scale}) rotate(${-Math.atan2(rightY - y, rightX - x)}rad) translate(${-middleX}px, ${-middleY}px)`;
     Object.assign(outline.style, { width: `${width * scale}px`, height: `${height * scale}px` });

@@ -4,6 +4,7 @@
 import { address, cells, count, h, name, printable, show, sourceName } from "./dom.js";
 import { ask, awaitOther, change, session } from "./ask.js";
 import { button } from "./batch.js";
+import { edit } from "./editor.js";
 import { baseName, downloads } from "./files.js";
 import { neighbours } from "./lists.js";
 import { again, findGoodEnough, isGoodEnough } from "./review.js";
@@ -89,10 +90,13 @@ export function present(main, stored, wanted, mayChange, located) {
   const rotation = rotationControl(answer, (changes) => present(main, stored, wanted, mayChange, { ...located, ...changes }));
   const controls = h("div.controls", {}, zoomControls(pane, sheet), rotation, pageControls(answer, wanted.join("\t")),
     listControls(answer));
+  const reload = async () => present(main, await ask("page", { job: answer.job.job, page: answer.page }), wanted, mayChange);
+  const correct = () => edit(text, { job: answer.job.job, page: answer.page }, words[pointed]?.text ?? "", reload)
+    .catch((error) => text.prepend(h("p.quiet", { role: "alert" }, name(error.message))));
   listenToKeys();
   show(main);
   main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(sourceName(answer.job.source))),
-    tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
+    tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null, correct),
     notes(answer), located?.words && wanted.length > 0 && found < 0 && h("p.quiet", {}, "The hit was not found on the scan."),
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
       && locator(answer, wanted.length > 0, (other) => mine === turn && present(main, stored, wanted, mayChange, other)),
@@ -289,9 +293,9 @@ function blocks(answer, all, words) {
 
 /**
  * @param {any} answer @param {Word[]} words @param {Element[]} marked
- * @param {typeof change | null} send null where the visitor may change nothing
+ * @param {typeof change | null} send null where the visitor may change nothing @param {() => void} correct opens the editor
  */
-function tools(answer, words, marked, send) {
+function tools(answer, words, marked, send, correct) {
   const unsure = h("span");
   const color = (/** @type {number} */ limit) => {
     for (const span of marked) {
@@ -314,6 +318,7 @@ function tools(answer, words, marked, send) {
     hasDoubts && [unsure, slider],
     send && answer.outcome === "failed" && button("Retry", () => send({ kind: "retry", job: answer.job.job })),
     send && isAwaited(answer) && button("Cancel file", () => send({ kind: "cancel", file: answer.job.job })),
+    send && answer.outcome === "done" && h("button", { type: "button", "data-key": "e", title: "E", onclick: correct }, "Correct"),
     answer.outcome === "done" && goodEnough(answer), answer.outcome === "done" && downloads(answer.job),
     send && answer.outcome === "done" && again("Reprocess…", { job: answer.job.job }, send));
 }

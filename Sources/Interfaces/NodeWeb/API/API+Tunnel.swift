@@ -21,7 +21,7 @@ extension API {
     private static let methods: [String: Role] = [
         "Ping": .reading, "Status": .reading, "Wait": .reading, "Jobs": .reading, "Show": .reading, "Batches": .reading,
         "Export": .reading, "Search": .reading, "Watches": .reading, "Original": .reading, "Submit": .operating,
-        "Retry": .operating,
+        "Retry": .operating, "Correct": .operating,
         "Cancel": .operating, "Relabel": .operating, "RemoveBatch": .operating, "Pause": .operating,
         "Resume": .operating, "Drain": .operating,
         "DrainGroup": .operating, "PutModel": .operating, "GetModel": .reading,
@@ -116,6 +116,11 @@ extension API {
         var isDone: Bool =
             file?.result.outcome == .done && file?.result.verdict.shortfall == nil
             && file?.jobs.first?.fingerprint == fingerprint
+        if let sent = call.integer("companion"), let job = file?.jobs.first?.specification(in: batch.id) {
+            let known: Int64? = Companion(stored: job.companion)?.fingerprint?.modifiedNanoseconds
+            // A submission with other existing OCR reruns the job.
+            if known.map({ $0 != Int64(sent) }) ?? (batch.profile.existingText == .keep) { isDone = false }
+        }
         if isDone, await host.lacksPDF(of: source, in: batch) { isDone = false }
         return Response(Array((isDone ? "done" : "wanted").utf8), type: "text/plain")
     }

@@ -16,19 +16,29 @@ import SystemPackage
 import SystemSupport
 
 extension OperationContext {
-    /// Trains the model `name`, and installs it if it is better. Needs no node. Throws for what prevents a start.
-    package func adapt(_ request: AdaptRequest, as name: String) async throws -> AdaptReport {
+    /// Trains the model `name`, and installs it if it is better. Only a batch needs a node. Throws for what prevents a start.
+    package func adapt(_ given: AdaptRequest, as name: String) async throws -> AdaptReport {
         let queue = BlockingQueue("adapt")
         let scratch: ScratchFolder = try await queue.run { try ScratchFolder() }
         let folder: String = DataDirectories.absolute(String(decoding: scratch.path, as: UTF8.self))
+        var (asked, corrected): (AdaptRequest, [AdaptPage]) = (given, [])
+        if let batch = given.batch {
+            let limit: Int = given.pageCount ?? AdaptOperation.defaultPageCount.transcribed
+            corrected = try await correctedPages(of: batch, limit: limit, in: folder)
+            let languages: [String] = corrected.map(\.image.language).sorted()
+            let usual: String? = languages.runs(continuing: ==).max { $0.count < $1.count }?.first
+            asked.recognition.language = given.recognition.language ?? usual
+        }
+        let request: AdaptRequest = asked
         let operation: AdaptOperation = try await queue.run {
             try AdaptOperation(AdaptSession(request, self), name: name, folder: folder)
         }
+        let isTranscribed: Bool = request.truth != nil || request.batch != nil
         var report = AdaptReport(
             name: name, base: operation.session.base, quality: operation.session.profile.quality.rawValue,
-            labels: request.truth != nil ? .transcriptions : request.reader != nil ? .reader : .confidentWords)
+            labels: isTranscribed ? .transcriptions : request.reader != nil ? .reader : .confidentWords)
         do {
-            try await operation.run(&report)
+            try await operation.run(on: corrected, &report)
         } catch let error as Errno {
             report.problem = OperationError(
                 "\(folder) cannot be used: \(error.reason)", hint: "check the free disk space, or set TMPDIR")
@@ -46,7 +56,7 @@ extension OperationContext {
 }
 
 private struct AdaptOperation: Sendable {
-    private static let defaultPageCount: (transcribed: Int, others: Int) = (50, 20)
+    static let defaultPageCount: (transcribed: Int, others: Int) = (50, 20)
 
     private(set) var session: AdaptSession
     private let name: String
@@ -101,9 +111,13 @@ private struct AdaptOperation: Sendable {
         return target.directory
     }
 
-    func run(_ report: inout AdaptReport) async throws {
+    /// - Parameter corrected: the pages of a batch; empty if the request has sources.
+    func run(on corrected: [AdaptPage], _ report: inout AdaptReport) async throws {
         try await session.queue.run { try Files.makeFolder(folder + "/training", permissions: 0o700) }
-        let pages: [AdaptPage] = try await pages(&report)
+        let pages: [AdaptPage] =
+            corrected.isEmpty
+            ? try await pages(&report)
+            : try await session.read(corrected.filter { $0.problem == nil }) + corrected.filter { $0.problem != nil }
         let material: AdaptMaterial = await session.queue.run { [labels = report.labels] in
             AdaptMaterial(pages, labels: labels, alphabet: model.alphabet)
         }

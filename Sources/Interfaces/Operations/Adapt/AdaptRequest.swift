@@ -10,7 +10,9 @@ package struct AdaptRequest: Sendable {
     package static let pageLimit: Int = 200
 
     package let list: SourceList
-    package let recognition: RecognitionRequest
+    package internal(set) var recognition: RecognitionRequest
+    /// The batch whose corrected lines replace sources and transcriptions.
+    package var batch: String?
     /// A folder of transcriptions.
     package var truth: String?
     /// The fallback engine whose answers replace transcriptions.

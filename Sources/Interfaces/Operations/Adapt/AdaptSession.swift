@@ -9,6 +9,7 @@ import NodeSupport
 import OCR
 import OCRClient
 import ObjectStorage
+import PageFormats
 import Results
 import Submission
 import Synchronization
@@ -27,11 +28,14 @@ struct AdaptPage: Sendable {
     var lines = PageLines(lines: [])
     /// Why it cannot be used.
     var problem: String?
+    /// Of a page of a batch: its source, of which `image` is a copy, and the lines that `reference` consists of.
+    var title: String?
+    var correctedLines: [EditableLine] = []
 
     /// Whether its reference is the recognised text, as in a draft.
     var isUncorrected: Bool { reference?.filter { !$0.isWhitespace } == lines.text.filter { !$0.isWhitespace } }
 
-    var name: String { image.source.text + (max(number, lines.filePageCount) > 1 ? " page \(number)" : "") }
+    var name: String { (title ?? image.source.text) + (max(number, lines.filePageCount) > 1 ? " page \(number)" : "") }
 }
 
 /// What drafting and training share.
@@ -176,7 +180,7 @@ struct AdaptSession: Sendable {
     ) async throws -> [AdaptPage] {
         try await process(pages, as: .lines, with: model, step: step) { page, body in
             if let lines = PageLines(encoded: body) {
-                page.lines = lines
+                page.lines = page.correctedLines.isEmpty ? lines : lines.selecting(page.correctedLines)
             } else {
                 page.problem = "its worker's answer is invalid"
             }

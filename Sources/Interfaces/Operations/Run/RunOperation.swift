@@ -220,7 +220,11 @@ private final class RunOperation: Sendable {
     {
         var list: SourceList = request.list
         list.sources = input.sources
-        let feed = try await context.feed(list)
+        var listed: SourceFeed = try await context.feed(list)
+        if !Set(request.kinds).isDisjoint(with: [.alto, .hocr, .page, .iiif]) {
+            listed.finder.outputFolder = try request.folder.map(SourceFeed.absolute)
+        }
+        let feed: SourceFeed = listed
         return try await withNode(worker) { [self] admin in
             var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
             if worker.own == nil { header = try await context.uploadModels(of: header, admin) }
@@ -247,6 +251,7 @@ private final class RunOperation: Sendable {
                         "give it the credentials to list the bucket, or remove the batch: node batch rm \(tally.batch)")
             }
             let obstacle = try await follow(tally.batch, writer, admin)
+            let edits = try await writer.carryEdits(admin, batch: tally.batch, isOnlyCopy: worker.isExclusive)
             var summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
             try writer.writeReviewList(of: &summary, overwrites: request.overwrites)
             if obstacle == nil {
@@ -258,7 +263,8 @@ private final class RunOperation: Sendable {
             }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
-                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) })
+                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) },
+                edits: edits)
         }
     }
 

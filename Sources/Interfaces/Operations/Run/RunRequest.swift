@@ -79,11 +79,13 @@ package struct RunResult: Sendable {
     package let lacksTables: Bool
     /// Why work remains.
     package let obstacle: OperationError?
+    /// What became of the texts that were edited in the folder.
+    package let edits: CorrectionReport
 
     /// Nil if every page has its text, and every document was written.
     package var shortfall: OperationError.Kind? {
         // Inputs that were rejected, and documents that were not written, may have no row.
-        let lacksFiles: Bool = submission.failed + (folder?.conflicts.count ?? 0) > 0
+        let lacksFiles: Bool = submission.failed + (folder?.conflicts.count ?? 0) > 0 || !edits.problems.isEmpty
         return obstacle?.kind ?? max(summary.verdict, lacksFiles ? .lacksPages : .whole).shortfall
     }
 }

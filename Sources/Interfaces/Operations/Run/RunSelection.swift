@@ -78,7 +78,8 @@ final class RunSelection: Sendable {
         }
     }
 
-    private static func checksum(of source: SourceReference) -> UInt64? {
+    /// The first 64 bits of the SHA-256 of a local file. Blocks.
+    static func checksum(of source: SourceReference) -> UInt64? {
         guard let file = try? FileDescriptor.open(bytes: source.bytes) else { return nil }
         defer { file.release() }
         var digest = StreamDigest()

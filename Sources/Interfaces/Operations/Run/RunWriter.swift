@@ -54,6 +54,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     var isSubmitted: Bool = false
     /// Of this pass.
     private var tableCount: Int = 0
+    /// Set during the pass of `carryEdits`.
+    private var edits: RunEdits?
     private static let reviewByteLimit: Int = 1 << 30
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
     private static let restFactor = 20
@@ -80,11 +82,13 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         var style = DocumentStyle(
             isForExcel: request.isForExcel, omitsRunningHeads: request.documents.omitsRunningHeads)
         style.base = base
+        // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
+        let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
+        let root: [UInt8] = request.documents.join == nil ? base : parent
+        if kinds.contains(.iiif) { stage.siteRoot = SourceReference(bytes: root) }
         if let folder = request.folder {
-            // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
-            let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
             let documents = try DocumentFolder(
-                folder, kinds: request.kinds, base: request.documents.join == nil ? base : parent,
+                folder, kinds: request.kinds, base: root,
                 overwrites: request.overwrites, stripsExtension: request.documents.stripsExtension, style: style)
             stage.hasPDF = documents.hasPDF
             unfinished = try UnfinishedRuns(in: folder)
@@ -197,6 +201,26 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         return summary
     }
 
+    /// Makes the edits of the folder's texts corrections, so that the next pass writes them in the other formats.
+    ///
+    /// - Parameter isOnlyCopy: see `EditedDocument.isOnlyCopy`.
+    func carryEdits(_ admin: AdminClient, batch: String, isOnlyCopy: Bool) async throws -> CorrectionReport {
+        guard case .folder = target else { return CorrectionReport() }
+        func edited(among earlier: [SourceReference: [UInt8]]?) async -> [SourceReference: [UInt8]] {
+            await BlockingQueue("run-edits").run { [unowned self] in
+                guard case .folder(let folder) = target else { return [:] }
+                return folder.editedTexts { earlier == nil || earlier?[$0] != nil }
+            }
+        }
+        let paths: [SourceReference: [UInt8]] = await edited(among: nil)
+        guard !paths.isEmpty else { return CorrectionReport() }
+        edits = RunEdits(paths)
+        _ = try await pass(admin, batch: batch, isLast: false)
+        // The pass has renamed the texts whose scans have changed.
+        return try await edits.take()?.save(await edited(among: paths), isOnlyCopy: isOnlyCopy, admin)
+            ?? CorrectionReport()
+    }
+
     /// Writes the pages to review beside the documents, unless there are none and never were any.
     func writeReviewList(of summary: inout RunSummary, overwrites: Bool) throws {
         summary.quality = quality
@@ -252,6 +276,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     private func write(_ record: ExportRecord) throws {
         if record.joined?.isRepeat != true { summary.add(record, isUnchanged: history.isUnchanged(job: record.job)) }
+        edits?.add(record)
         if kinds.contains(.tables) { tableCount += record.result?.tableCount ?? 0 }
         switch target {
         case .folder(let folder): try folder.write(record)

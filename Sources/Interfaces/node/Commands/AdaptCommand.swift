@@ -20,7 +20,7 @@ package struct AdaptCommand: AsyncParsableCommand {
         commandName: "adapt", abstract: "Train a model on your own print or typescript.",
         discussion: """
             Fine-tunes the model of --language on this machine, and installs the result only if held-out pages improve; \
-            otherwise it exits with status 1. Without --truth or --reader, it learns from the pages' confident words. \
+            otherwise it exits with status 1. Without --truth, --batch or --reader, it learns from the pages' confident words. \
             Of transcribed handwriting, it learns the words. --quality defaults to better.
 
             Example: node adapt scans/ --truth corrected/ --language deu --name letters
@@ -43,6 +43,9 @@ package struct AdaptCommand: AsyncParsableCommand {
             valueName: "dir"))
     package var truth: String?
 
+    @Option(help: ArgumentHelp("Learn from the corrected lines of this batch, instead of sources.", valueName: "name"))
+    package var batch: String?
+
     @Option(
         help: ArgumentHelp(
             "Instead of training, write the text of a few varied pages here, for you to correct.", valueName: "dir"))
@@ -54,8 +57,8 @@ package struct AdaptCommand: AsyncParsableCommand {
     package var reader: String?
 
     @Option(
-        help: ArgumentHelp("The most pages to use (default: 50 with --truth, 5 with --draft, else 20).", valueName: "n")
-    )
+        help: ArgumentHelp(
+            "The most pages to use (default: 50 with --truth or --batch, 5 with --draft, else 20).", valueName: "n"))
     package var pages: Int?
 
     @Flag(help: "Replace an installed model of this name.")
@@ -74,11 +77,13 @@ package struct AdaptCommand: AsyncParsableCommand {
     package init() {}
 
     package func validate() throws {
-        if sources.isEmpty { throw ValidationError("Specify a SOURCE.") }
-        if client.server != nil { throw ValidationError("adapt trains on this machine; use --server with submit.") }
-        let modes: [String] = [truth, draft, reader].compactMap(\.self)
-        if modes.count > 1 { throw ValidationError("Use only one of --truth, --draft and --reader.") }
-        if modes.contains("") { throw ValidationError("--truth, --draft and --reader need a value.") }
+        if sources.isEmpty != (batch != nil) { throw ValidationError("Specify a SOURCE or --batch, but not both.") }
+        if client.server != nil, batch == nil {
+            throw ValidationError("adapt trains on this machine; use --server with submit.")
+        }
+        let modes: [String] = [truth, draft, reader, batch].compactMap(\.self)
+        if modes.count > 1 { throw ValidationError("Use only one of --truth, --draft, --reader and --batch.") }
+        if modes.contains("") { throw ValidationError("--truth, --draft, --reader and --batch need a value.") }
         if draft == nil, name == nil { throw ValidationError("Specify --name for the new model, or --draft.") }
         if let name, LanguageSpecification.names(in: name)?.count != 1 || name.contains(where: "/@".contains) {
             throw ValidationError("--name must consist of letters, digits, _ and -, such as letters_1914.")
@@ -101,7 +106,7 @@ package struct AdaptCommand: AsyncParsableCommand {
                 try await context.findingManifest(in: list),
                 RecognitionRequest(language: language, options: profile.asked))
             (request.truth, request.reader, request.pageCount) = (truth, reader, pages)
-            (request.workers, request.overwrites) = (workers, overwrite)
+            (request.workers, request.overwrites, request.batch) = (workers, overwrite, batch)
             if !json { request.progress = StepDisplay().show }
             if let draft {
                 try FileMask.share(at: Array(draft.utf8))

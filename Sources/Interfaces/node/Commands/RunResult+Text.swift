@@ -11,7 +11,11 @@ extension RunResult {
     var warnings: [String] {
         let tables: [String] = lacksTables ? [NoTables.text] : []
         guard let folder else { return tables }
-        return tables + folder.backups.lines("renamed files that were edited or in the way, or may have more pages")
+        let unused: [String] = edits.problems.map {
+            "an edit did not reach the other formats: \($0.message); \($0.hint)"
+        }
+        return tables + edits.warnings + unused
+            + folder.backups.lines("renamed files that were edited or in the way, or may have more pages")
             + folder.conflicts.lines(
                 "documents not written, because other sources have their names",
                 advice: "specify another folder, or add --overwrite")

@@ -283,6 +283,12 @@ package struct ShowCommand: AsyncParsableCommand {
                 rows.append(("damaged", damage))
             }
             rows += result.pages.compactMap(\.notes.remark).map { ("remark", $0) }
+            for page in result.pages.compactMap(\.corrected) {
+                rows += page.corrections.current.map { own in
+                    let change: String = "page \(own.page): \"\(own.recognised)\" → \"\(own.text ?? "")\""
+                    return (page.hiddenIDs.contains(own.id) ? "not applied" : "corrected", change)
+                }
+            }
             if let failure = result.pdfFailure { rows.append(("no PDF", failure)) }
             if !result.isWhole { rows.append(("text", "in the batch's sink: \(ProgramName.current) show --text")) }
             if let language = result.foundLanguage { rows.append(("detected language", language)) }
