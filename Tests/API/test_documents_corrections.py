@@ -13,9 +13,7 @@ FIRST, SECOND = "The register lists the anchor today", "and nothing else of valu
 
 
 def text_of(document):
-    return " ".join(
-        tool("pdftotext", "-", "-", given=document.read_bytes()).decode().split()
-    )
+    return " ".join(tool("pdftotext", "-", "-", given=document.read_bytes()).decode().split())
 
 
 def edit(path, old, new):
@@ -27,15 +25,10 @@ def edit(path, old, new):
 class Corrections(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Node(
-            scratch(cls.addClassCleanup) / "one", cls.addClassCleanup, has_tokens=True
-        )
+        cls.node = Node(scratch(cls.addClassCleanup) / "one", cls.addClassCleanup, has_tokens=True)
 
     def submit(self, files, *flags):
-        self.folder, self.batch = (
-            scratch(self.addCleanup),
-            ("--batch", self._testMethodName),
-        )
+        self.folder, self.batch = (scratch(self.addCleanup), ("--batch", self._testMethodName))
         for name, content in files.items():
             (self.folder / "scans" / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / "scans" / name).write_bytes(content)
@@ -45,10 +38,7 @@ class Corrections(unittest.TestCase):
         self.lines = f"/v1/jobs/{self.job}/pages/1/lines"
 
     def rows(self):
-        return [
-            json.loads(line)
-            for line in self.node.run("export", *self.batch).splitlines()
-        ]
+        return [json.loads(line) for line in self.node.run("export", *self.batch).splitlines()]
 
     def text(self):
         return self.rows()[0]["text"].strip().splitlines()
@@ -59,84 +49,43 @@ class Corrections(unittest.TestCase):
         return folder, sorted(path for path in folder.rglob("*.*.*") if path.is_file())
 
     def correct(self, *words):
-        return command(
-            "correct",
-            *self.batch,
-            *words,
-            "--data-dir",
-            self.node.data,
-            cwd=self.folder,
-        )
+        return command("correct", *self.batch, *words, "--data-dir", self.node.data, cwd=self.folder)
 
     def finds(self, word):
-        return bool(
-            self.node.json(
-                "GET", "/v1/search", params={"q": word, "batch": self.batch[1]}
-            )["items"]
-        )
+        return bool(self.node.json("GET", "/v1/search", params={"q": word, "batch": self.batch[1]})["items"])
 
     def test_edited_text_reaches_search_and_every_format(self):
-        self.submit(
-            {"a.png": image("anchor"), "box/a.png": image("barrel")},
-            "--outputs",
-            "hocr,pdf",
-        )
+        self.submit({"a.png": image("anchor"), "box/a.png": image("barrel")}, "--outputs", "hocr,pdf")
         before = self.node.json("GET", self.lines)["lines"]
         folder, files = self.export("text")
         edit(files[0], "anchor", "<Kowalski> & Sons")
         ran = self.correct(folder)
-        self.assertEqual(
-            (ran.returncode, ran.stdout),
-            (0, "1 line corrected on 1 page; 2 files read\n"),
-            ran.stderr,
-        )
-        self.assertEqual(
-            (self.finds("Kowalski"), self.finds("anchor"), self.finds("barrel")),
-            (True, False, True),
-        )
+        self.assertEqual((ran.returncode, ran.stdout), (0, "1 line corrected on 1 page; 2 files read\n"), ran.stderr)
+        self.assertEqual((self.finds("Kowalski"), self.finds("anchor"), self.finds("barrel")), (True, False, True))
         for kind in ("alto", "hocr", "page"):
             self.assertIn("&lt;Kowalski&gt;", self.export(kind)[1][0].read_text(), kind)
         self.assertIn("the <Kowalski> & Sons today", text_of(self.export("pdf")[1][0]))
         self.assertEqual(
-            [line["box"] for line in self.node.json("GET", self.lines)["lines"]],
-            [b["box"] for b in before],
+            [line["box"] for line in self.node.json("GET", self.lines)["lines"]], [b["box"] for b in before]
         )
-        self.assertEqual(
-            self.correct(folder).stdout, "0 lines corrected on 0 pages; 2 files read\n"
-        )
+        self.assertEqual(self.correct(folder).stdout, "0 lines corrected on 0 pages; 2 files read\n")
         self.assertEqual(self.correct("--restore", self.job).returncode, 0)
-        self.assertEqual(
-            (self.text(), self.finds("Kowalski")), ([FIRST, SECOND], False)
-        )
+        self.assertEqual((self.text(), self.finds("Kowalski")), ([FIRST, SECOND], False))
 
     def test_copies_of_one_export_do_not_undo_each_other(self):
         self.submit({"a.png": image("anchor")})
-        copies = [
-            self.export(kind, f"{kind}{n}")
-            for n, kind in enumerate(("text", "alto", "page"))
-        ]
+        copies = [self.export(kind, f"{kind}{n}") for n, kind in enumerate(("text", "alto", "page"))]
         edit(copies[0][1][0], "anchor", "Nowak")
         edit(copies[1][1][0], "value", "worth")
         edit(copies[2][1][0], "anchor", "Novak")
         messages = [self.correct(folder).stderr for folder, _ in copies]
-        self.assertEqual(
-            self.text(),
-            [FIRST.replace("anchor", "Novak"), SECOND.replace("value", "worth")],
-        )
+        self.assertEqual(self.text(), [FIRST.replace("anchor", "Novak"), SECOND.replace("value", "worth")])
         self.assertIn("replaces the correction", messages[2])
-        self.assertEqual(
-            self.node.json("GET", self.lines)["lines"][0]["earlier"],
-            [FIRST.replace("anchor", "Nowak")],
-        )
+        self.assertEqual(self.node.json("GET", self.lines)["lines"][0]["earlier"], [FIRST.replace("anchor", "Nowak")])
 
     def test_unusable_files_are_named_and_the_others_saved(self):
         self.submit(
-            {
-                "a.png": image("anchor"),
-                "b.png": image("barrel"),
-                "c.png": image("cargo"),
-                "d.png": image("keel"),
-            }
+            {"a.png": image("anchor"), "b.png": image("barrel"), "c.png": image("cargo"), "d.png": image("keel")}
         )
         folder, files = self.export("text")
         edit(files[0], "anchor", "Nowak")
@@ -148,18 +97,10 @@ class Corrections(unittest.TestCase):
         self.assertEqual(ran.returncode, 1)
         for name in ("b.png.txt", "c.png.txt", "d.png.txt", "stranger.png.txt"):
             self.assertIn(name, ran.stderr)
-        self.assertEqual(
-            ["corrections" in row for row in self.rows()], [True, False, False, False]
-        )
+        self.assertEqual(["corrections" in row for row in self.rows()], [True, False, False, False])
 
     def test_a_page_of_a_split_file(self):
-        self.submit(
-            {
-                "book.zip": archive(
-                    {f"{number}.png": image("anchor") for number in range(9)}
-                )
-            }
-        )
+        self.submit({"book.zip": archive({f"{number}.png": image("anchor") for number in range(9)})})
         _, files = self.export("text")
         pages = files[0].read_text().split("\f")
         pages[5] = pages[5].replace("anchor", "Nowak")
@@ -168,102 +109,54 @@ class Corrections(unittest.TestCase):
         edit(last, "anchor", "Sikora")
         self.assertEqual(self.correct(files[0], last).returncode, 0)
         pages = self.export("text", "again")[1][0].read_text().split("\f")
-        self.assertEqual(
-            [page.split()[4] for page in pages],
-            ["anchor"] * 5 + ["Nowak", "anchor", "anchor", "Sikora"],
-        )
+        self.assertEqual([page.split()[4] for page in pages], ["anchor"] * 5 + ["Nowak", "anchor", "anchor", "Sikora"])
 
     def test_http_needs_an_operator_and_the_present_text(self):
         self.submit({"a.pdf": typeset("anchor")})
         reader = {"Authorization": f"Bearer {self.node.tokens['read']}"}
-        self.assertEqual(
-            self.node.call("GET", self.lines, headers=reader).status_code, 200
-        )
-        for method, path in (
-            ("PUT", "/1"),
-            ("POST", "/1/insert"),
-            ("POST", "/1/restore"),
-        ):
-            self.assertEqual(
-                self.node.call(
-                    method, self.lines + path, json={}, headers=reader
-                ).status_code,
-                403,
-            )
+        self.assertEqual(self.node.call("GET", self.lines, headers=reader).status_code, 200)
+        for method, path in (("PUT", "/1"), ("POST", "/1/insert"), ("POST", "/1/restore")):
+            self.assertEqual(self.node.call(method, self.lines + path, json={}, headers=reader).status_code, 403)
         (self.folder / "a.pdf.txt").write_text(f"{FIRST}\n{SECOND} at all\n")
         remote = ("correct", *self.batch, "a.pdf.txt", "--server", self.node.url)
-        self.assertIn(
-            "read-only",
-            command(
-                *remote, cwd=self.folder, NODE_TOKEN=self.node.tokens["read"]
-            ).stderr,
-        )
-        self.assertEqual(
-            command(
-                *remote, cwd=self.folder, NODE_TOKEN=self.node.tokens["operator"]
-            ).returncode,
-            0,
-        )
+        self.assertIn("read-only", command(*remote, cwd=self.folder, NODE_TOKEN=self.node.tokens["read"]).stderr)
+        self.assertEqual(command(*remote, cwd=self.folder, NODE_TOKEN=self.node.tokens["operator"]).returncode, 0)
         self.node.json("PUT", self.lines + "/1", json={"text": "one", "seen": FIRST})
-        late = self.node.call(
-            "PUT", self.lines + "/1", json={"text": "two", "seen": FIRST}
-        )
+        late = self.node.call("PUT", self.lines + "/1", json={"text": "two", "seen": FIRST})
         self.assertEqual((late.status_code, late.json()["code"]), (409, "line-changed"))
-        self.assertEqual(
-            self.node.call("PUT", self.lines + "/1", json={"text": "a\fb"}).status_code,
-            400,
-        )
+        self.assertEqual(self.node.call("PUT", self.lines + "/1", json={"text": "a\fb"}).status_code, 400)
         self.node.json("POST", self.lines + "/1/insert", json={"text": "third"})
         self.node.json("POST", self.lines + "/1/insert", json={"text": "second"})
-        self.node.json(
-            "PUT", self.lines + "/2", json={"text": "", "seen": f"{SECOND} at all"}
-        )
+        self.node.json("PUT", self.lines + "/2", json={"text": "", "seen": f"{SECOND} at all"})
         self.assertEqual(self.text(), ["one", "second", "third"])
 
     def test_corrections_survive_reruns_and_a_backup(self):
         self.submit({"a.png": image("anchor")})
-        self.node.json(
-            "PUT", self.lines + "/1", json={"text": "The register lists Nowak today"}
-        )
-        self.node.run(
-            "redo", *self.batch, "--below-confidence", "100", "--quality", "better"
-        )
+        self.node.json("PUT", self.lines + "/1", json={"text": "The register lists Nowak today"})
+        self.node.run("redo", *self.batch, "--below-confidence", "100", "--quality", "better")
         self.node.run("wait", *self.batch)
         self.node.run("relabel", *self.batch, "--redo", "--language", "deu", "*")
         self.node.run("wait", *self.batch)
-        self.assertEqual(
-            (self.rows()[0]["language"], self.text()[0]),
-            ("deu", "The register lists Nowak today"),
-        )
+        self.assertEqual((self.rows()[0]["language"], self.text()[0]), ("deu", "The register lists Nowak today"))
         self.node.run("backup", *self.batch, "-o", self.folder / "backup")
         self.node.run("batch", "rm", self.batch[1], "--yes")
         self.node.run("restore", self.folder / "backup")
-        self.node.json(
-            "POST", f"/v1/jobs/{self.rows()[0]['job']}/pages/1/lines/1/restore", json={}
-        )
+        self.node.json("POST", f"/v1/jobs/{self.rows()[0]['job']}/pages/1/lines/1/restore", json={})
         self.assertIn("anchor", self.text()[0])
 
     def test_a_replaced_scan_keeps_and_reports_its_corrections(self):
         self.submit({"a.png": image("anchor")})
-        self.node.json(
-            "PUT", self.lines + "/1", json={"text": "The register lists Nowak today"}
-        )
+        self.node.json("PUT", self.lines + "/1", json={"text": "The register lists Nowak today"})
         self.node.json("PUT", self.lines + "/2", json={"text": "and nothing else"})
         (self.folder / "scans/a.png").write_bytes(image("barrel"))
         self.node.run("submit", self.folder / "scans", *self.batch)
         self.node.run("wait", *self.batch)
+        self.assertEqual(self.text(), [FIRST.replace("anchor", "barrel"), "and nothing else"])
         self.assertEqual(
-            self.text(), [FIRST.replace("anchor", "barrel"), "and nothing else"]
-        )
-        self.assertEqual(
-            [c["text"] for c in self.rows()[0]["corrections"] if not c["applied"]],
-            ["The register lists Nowak today"],
+            [c["text"] for c in self.rows()[0]["corrections"] if not c["applied"]], ["The register lists Nowak today"]
         )
         self.assertRegex(self.node.run("show", self.job), "not applied .*Nowak")
-        self.assertIn(
-            "correction is kept",
-            self.node.run("jobs", *self.batch, "--below-accuracy", "90"),
-        )
+        self.assertIn("correction is kept", self.node.run("jobs", *self.batch, "--below-accuracy", "90"))
 
     def test_an_identical_scan_in_another_batch_has_no_corrections(self):
         self.submit({"a.png": image("jetty")})
@@ -282,17 +175,7 @@ class EditedFolder(unittest.TestCase):
         text, document = Path(folder, "out/a.png.txt"), Path(folder, "out/a.png.pdf")
 
         def run(*flags):
-            words = (
-                "run",
-                "scans",
-                "--to",
-                "out",
-                "--format",
-                "text,pdf",
-                "-j",
-                "1",
-                *flags,
-            )
+            words = ("run", "scans", "--to", "out", "--format", "text,pdf", "-j", "1", *flags)
             ran = command(*words, cwd=folder, XDG_STATE_HOME=str(folder / "state"))
             self.assertEqual(ran.returncode, 0, ran.stderr)
 
@@ -301,11 +184,7 @@ class EditedFolder(unittest.TestCase):
         edited = text.read_text()
         for flags in ((), ("--psm", "6")):
             run(*flags)
-            self.assertEqual(
-                (text.read_text(), "the Nowak today" in text_of(document)),
-                (edited, True),
-                flags,
-            )
+            self.assertEqual((text.read_text(), "the Nowak today" in text_of(document)), (edited, True), flags)
         edit(text, "Nowak", "anchor")
         run()
         self.assertIn("the anchor today", text_of(document))

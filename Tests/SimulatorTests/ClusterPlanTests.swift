@@ -143,6 +143,18 @@ import Testing
         #expect(improvedCount > 100)
     }
 
+    @Test func `corrections under faults all reach their results`() {
+        var count = 0
+        for seed in 1...(Tier.isLong ? 500 : 6) as ClosedRange<UInt64> {
+            var plan = ClusterPlan(seed: seed)
+            (plan.makesCorrections, plan.requestsSecondPasses) = (true, seed.isMultiple(of: 2))
+            let outcome = plan.run()
+            count += outcome.correctionCount
+            #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.violations), \(outcome.faults)")
+        }
+        #expect(count > 100)
+    }
+
     @Test func `the same seed gives the same trace of whole nodes`() {
         let first = ClusterPlan(seed: 11).run()
         let second = ClusterPlan(seed: 11).run()

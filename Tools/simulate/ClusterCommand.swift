@@ -22,6 +22,7 @@ struct ClusterCommand: ParsableCommand {
     @Option(help: "Cores to use.") var jobs = 1
     @Option(help: "Print all that happens with one seed.") var trace: UInt64?
     @Flag(help: "Order second passes too.") var redo = false
+    @Flag(help: "Correct results too. Not with sinks.") var correct: Bool = false
     @Flag(help: "People and machines blunder: copied disks, silent web servers, missing languages.") var blunders =
         false
     @Flag(help: "Grow and shrink tenfold, lose any number of disks, interrupt submissions, and check every answer.")
@@ -40,7 +41,7 @@ struct ClusterCommand: ParsableCommand {
             throw ValidationError("\"\(nodes)\" is not a list of sizes of clusters")
         }
         plan.nodes = low...high
-        plan.requestsSecondPasses = redo
+        (plan.requestsSecondPasses, plan.makesCorrections) = (redo, correct)
         if sick { plan.kinds = ClusterPlan.Fault.degradations }
         if let faults {
             plan.kinds = try faults.split(separator: ",").map { name in

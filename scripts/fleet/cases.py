@@ -14,7 +14,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-RUNS = ("submit", "watch", "pdfs", "resume", "drain", "uploads", "model")
+RUNS = ("submit", "watch", "pdfs", "resume", "drain", "uploads", "model", "corrections")
 FAULTS = ("denied", "404", "429", "5xx", "timeout", "unanswered", "late")
 #: A brief fault fails one call of the client. A lasting one fails every such request until it has held the user up.
 DURATIONS = ("brief", "lasting")

@@ -1,4 +1,4 @@
-"""The `matrix` scenario: records seven runs, and plays each again with every fault of every request and object."""
+"""The `matrix` scenario: records eight runs, and plays each again with every fault of every request and object."""
 
 from __future__ import annotations
 

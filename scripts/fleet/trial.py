@@ -26,7 +26,7 @@ from fleet import scans
 from fleet.cases import Case, Damage, RequestFault
 from fleet.checks import POLL_SECONDS, STOPPING, CheckFailed, check, until
 from fleet.injection import ATTEMPTS, Injector
-from fleet.oracle import Oracle, page_problem
+from fleet.oracle import Oracle, page_problem, without
 from fleet.plan import Plan
 from fleet.records import FIRST_WORD, UNSPLIT_PAGES, Content
 from fleet.store import UNAVAILABLE, Object
@@ -59,7 +59,10 @@ SOURCES = {
     "drain": (FIRST, SECOND),
     "uploads": (FIRST, *UPLOADS),
     "model": (FIRST,),
+    "corrections": (FIRST, SECOND),
 }
+#: What people make of the texts of two files.
+CORRECTED = {FIRST: Content(FIRST_WORD + 100, "o"), SECOND: Content(FIRST_WORD + 101, "o")}
 
 
 class Violated(Exception):
@@ -98,7 +101,10 @@ class Trial:
 
     def __init__(self, world: World, case: Case, patience: float) -> None:
         self.world, self.fleet, self.case, self.patience = world, world.fleet, case, patience
-        self.oracle = Oracle(world, {name: CONTENTS[name] for name in SOURCES[case.run]}, case.run == "pdfs")
+        has_pdfs = case.run in ("pdfs", "corrections")
+        self.oracle = Oracle(world, {name: CONTENTS[name] for name in SOURCES[case.run]}, has_pdfs)
+        #: What each file must read as, once it is submitted.
+        self.contents = dict(CONTENTS)
         self.fault = Injector(world.store, world.sink_prefix, case, self.oracle.is_delivered, world.note)
         self.pool = world.cleanup.enter_context(futures.ThreadPoolExecutor(1))
         # A step that hangs ends with the nodes. The world then ends those that the step has restarted.
@@ -182,6 +188,35 @@ class Trial:
                 self.submit("a/", "--language", "letters")
                 self.finish()
                 self.drain_cluster()
+            case "corrections":
+                self.play_corrections()
+
+    def play_corrections(self) -> None:
+        """Loses the whole fleet as soon as it has confirmed one correction, and makes another on the next fleet."""
+        self.oracle.words |= {content.first_word for content in CORRECTED.values()}
+        self.start(FIRST, SECOND)
+        self.submit("a/", "--outputs", "pdf-layer")
+        self.wait()
+        self.fault.stage = "correct"
+        self.correct(FIRST)
+        self.fleet.destroy(list(self.fleet.processes))
+        self.fault.stage = "second"
+        self.fleet = self.world.fleet = self.world.empty_fleet()
+        self.start()
+        self.submit("a/", "--outputs", "pdf-layer")
+        self.wait()
+        self.correct(SECOND)
+        self.finish()
+        self.drain_cluster()
+
+    def correct(self, name: str) -> None:
+        """Corrects the word of a file. Until that is confirmed, the file may have either word."""
+        path = self.world.folder / f"{Path(name).name}.txt"
+        path.write_text(f"{scans.HEADING} {CORRECTED[name].first_word}\n")
+        self.owed, self.is_submitting = without(self.owed, name), True
+        self.insist("correct", lambda: not self.fleet.ask("correct", *BATCH, str(path)).returncode)
+        self.contents[name] = CORRECTED[name]
+        self.owed, self.is_submitting = self.owed | {name: CORRECTED[name]}, False
 
     def start(self, *names: str, nodes: int = 1, exits_when_idle: bool = False) -> None:
         """Writes sources and starts the fleet."""
@@ -219,7 +254,7 @@ class Trial:
             self.restart()
             if self.fleet.ask(*words).returncode:
                 return False
-            self.owed = self.owed | {name: CONTENTS[name] for name in self.world.store.under(folder)}
+            self.owed = self.owed | {name: self.contents[name] for name in self.world.store.under(folder)}
             self.is_submitting = False
             return True
 

@@ -115,6 +115,7 @@ extension ClusterWorld {
                 }
                 checkOutcome(of: job, record)
                 checkResults(of: record, holders)
+                checkCorrections(of: record)
                 checkSink(record, holders)
             }
         }
@@ -136,7 +137,7 @@ extension ClusterWorld {
                 complain("it cannot succeed")
             }
             let keys = [record.key] + secondPasses(of: job).map(\.key)
-            if !digests(of: keys, record.specification.language).contains(where: { $0 == record.resultDigest }) {
+            if !digests(of: keys, record.specification.language).contains(where: record.isMade) {
                 complain("its result is that of something else")
             }
             checkSecondPasses(of: job, record)
@@ -180,12 +181,12 @@ extension ClusterWorld {
         let batches = Set(running.prefix(1).flatMap(batches).filter { $0.improves == job.batch }.map(\.id))
         let passes = secondPasses(of: job).filter { batches.contains($0.batch) }.map(\.key)
         guard !passes.isEmpty else { return }
-        if digests(of: [job.key], job.language).allSatisfy({ $0 > digest }) {
+        if digests(of: [job.key], job.language).allSatisfy({ $0.high > digest.high }) {
             violate(.outcome, "\(ClusterText.text(record)) has a worse result than its first one")
         }
         for key in passes {
             let second = running.lazy.compactMap { self.record(key, on: $0) }.first
-            guard let better = second?.resultDigest, better > digest else { continue }
+            guard let better = second?.resultDigest, better.high > digest.high else { continue }
             violate(.outcome, "\(ClusterText.text(record)) has not got the better result of \(ClusterText.text(key))")
         }
     }
@@ -196,7 +197,7 @@ extension ClusterWorld {
             guard let record = running.lazy.compactMap({ self.record(job.key, on: $0) }).first,
                 record.outcome == .done
             else { return false }
-            return !digests(of: [job.key], record.specification.language).contains { $0 == record.resultDigest }
+            return !digests(of: [job.key], record.specification.language).contains(where: record.isMade)
         }
     }
 

@@ -78,6 +78,7 @@ struct ClusterChecker {
     var confirmed: [ConfirmedRun] = []
     var contested: Set<String> = []
     var proofCount: Int = 0
+    var corrections: [PromisedCorrection] = []
 
     static let violationCount = 10
 

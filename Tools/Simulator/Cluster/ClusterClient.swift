@@ -319,6 +319,9 @@ extension ClusterWorld {
 
     func finishSubmission(_ task: SubmissionTask) {
         task.isDone = true
+        if settings.makesCorrections, let batch = task.batch, batch.improves == nil {
+            requestCorrections(task, of: batch)
+        }
         if settings.requestsSecondPasses, let batch = task.batch, batch.improves == nil {
             requestSecondPasses(task, of: batch)
         }

@@ -16,6 +16,8 @@ package struct ClusterPlan: Sendable {
     package var writesToSinks = false
     /// Whether clients also request second passes. Off by default, for the same reason.
     package var requestsSecondPasses = false
+    /// Whether people also correct results, in a run without sinks. Off by default, for the same reason.
+    package var makesCorrections: Bool = false
     /// See `ClusterSettings.excusesMoves`.
     package var excusesMoves = true
     /// Whether the run also injects `Fault.operatorErrors`, and has files on web servers. Off by default, because it
@@ -95,6 +97,8 @@ package struct ClusterPlan: Sendable {
         package var watchCount = 0
         /// Jobs that have the result of a second pass at the end.
         package var improvedCount = 0
+        /// Corrections that were confirmed.
+        package var correctionCount: Int = 0
         /// Of a fleet: answers that were checked, those of them that reported a loss, and those that were complete.
         package var answerCount = 0
         package var shortCount = 0
@@ -165,7 +169,7 @@ package struct ClusterPlan: Sendable {
             if outlastsAbsences { driver.run(for: world.settings.timing.replaceAfter + .seconds(8)) }
             world.checkRest()
         }
-        outcome.faults = driver.log
+        (outcome.faults, outcome.correctionCount) = (driver.log, world.checker.corrections.count)
         return outcome
     }
 
@@ -219,7 +223,7 @@ package struct ClusterPlan: Sendable {
             hasTransientDegradation, hasTransientDegradation && seed % 2 == 0
         )
         settings.requestsSecondPasses = requestsSecondPasses
-        settings.excusesMoves = excusesMoves
+        (settings.excusesMoves, settings.makesCorrections) = (excusesMoves, makesCorrections && !settings.writesToSinks)
         if isFleet {
             settings.isFleet = true
             settings.nodeCount = 2 + chance.number(below: 2)

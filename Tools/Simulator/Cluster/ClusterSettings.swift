@@ -37,6 +37,8 @@ package struct ClusterSettings: Sendable {
     package var sinkScript: SinkScript?
     /// Whether clients also request second passes.
     package var requestsSecondPasses = false
+    /// Whether people correct results. Not with sinks.
+    package var makesCorrections: Bool = false
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other
     /// faults can do without the excuse.
     package var excusesMoves = true

@@ -69,6 +69,7 @@ extension ClusterWorld {
         configuration.abilities = node.abilities
         configuration.makeKey = JobRegistry.key
         configuration.makeStub = \.stub
+        if !settings.sabotage.contains(.hideCorrections) { configuration.correct = { $0.showingCorrections(of: $1) } }
         configuration.makeTable = { [tables] in tables.table($0, $1, $2) }
         var core = Coordinator(configuration: configuration)
         do throws(LedgerError) {

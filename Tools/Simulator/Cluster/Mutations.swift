@@ -34,6 +34,7 @@ package struct Mutation: Sendable {
         case .sinkBeforeDurable: Mutation(sabotage, [.crash], 2...5)
         case .forgetTombstones: Mutation(sabotage, [.removal, .latency, .loss], 3...5)
         case .keepWorseResult: Mutation(sabotage, [], 1...5, requestsSecondPasses: true)
+        case .hideCorrections: Mutation(sabotage, [.relabel], 1...3)
         case .forgetBetterResult: Mutation(sabotage, [.loss, .crash], 3...5, requestsSecondPasses: true)
         case .takeWhatCannotBeRead: Mutation(sabotage, [.lackedLanguage], 2...5)
         case .waitForFilesInSlots: Mutation(sabotage, [.silentHost], 2...5)
@@ -71,7 +72,7 @@ package struct Mutation: Sendable {
             plan.nodes = nodes
             plan.kinds = kinds
             plan.requestsSecondPasses = requestsSecondPasses
-            plan.sabotage = [sabotage]
+            (plan.sabotage, plan.makesCorrections) = ([sabotage], sabotage == .hideCorrections)
             plan.isFleet = sabotage == .admitWithoutMarks || sabotage == .admitWithoutCohorts
             plan.writesToSinks = sabotage == .sinkBeforeDurable
             if sabotage == .admitWithoutOpening || sabotage == .readRemovedBatch { plan.playSinkScript() }
