@@ -15,6 +15,7 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
+import search_corrections
 import search_names
 import search_sink
 from cluster_jobs import Cluster
@@ -174,6 +175,7 @@ def measure(settings: Settings, report: Report) -> None:
             f"search: {rate_text(records / made, 'jobs/s')} while the texts were made, complete {waited:.0f} s later; "
             f"the index has {bytes_text(max(sizes))} on each node "
             f"({max(sizes) / (records * COPIES / NODES):,.0f} bytes a text)")
+        search_corrections.measure(cluster, report, records)
 
 
 def measure_sink(settings: Settings, report: Report) -> None:

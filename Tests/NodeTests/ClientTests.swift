@@ -41,6 +41,19 @@ extension OCRCluster {
         #expect(batch?.profile.quality == .auto && node.rows("b").first?["language"] as? String == "fra")
     }
 
+    @Test func `a line is corrected once, and restored`() async throws {
+        let node = try RunningNode()
+        let cluster = OCRCluster(dataDirectory: node.dataDirectory)
+        let path = try write(PDFBuilder.text(pageCount: 10, lineCount: 0), "book.pdf", for: node)
+        try await cluster.submit([path], batch: "b")
+        #expect(try await cluster.wait(batch: "b").verdict == .whole)
+        let line = try #require(try await cluster.lines(of: path, page: 7, batch: "b").first)
+        let corrected = try await cluster.correct(line, to: "Kowalczyk")[0]
+        #expect(try await cluster.files()[0].pages[6].text.hasPrefix("Kowalczyk") && corrected.recognised == line.text)
+        #expect(await kind { try await cluster.correct(line, to: "Kowalski") } == .refused)
+        #expect(try await cluster.restore(corrected)[0].text == line.text)
+    }
+
     @Test func `a split file is one result, and only its current version counts`() async throws {
         let node = try RunningNode()
         let cluster = OCRCluster(dataDirectory: node.dataDirectory)
