@@ -42,7 +42,7 @@ package struct PageNotes: Hashable, Sendable {
     /// Nil in results of releases up to 0.4, and for a fallback engine's text. See `PageResult.estimate`.
     package var estimate: ErrorEstimate?
 
-    /// Text that a PDF had already.
+    /// Text that a PDF had already, or that came with an image as a `Companion`.
     package enum TextOrigin: String, Hashable, Sendable {
         /// Its visible text.
         case extracted
@@ -50,6 +50,10 @@ package struct PageNotes: Hashable, Sendable {
         case kept
         /// Visible text, and recognised text beside it.
         case mixed
+        /// The existing OCR of an image.
+        case existing
+        /// A new reading, which was better than the existing OCR.
+        case improved
     }
 
     package init(

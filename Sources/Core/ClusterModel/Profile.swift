@@ -23,7 +23,7 @@ package struct Profile: Hashable, Sendable {
     package var shrinks: Bool
     /// The fallback OCR engine for low-confidence pages; nil for none. See `Batch.jobProfile`.
     package var reader: String?
-    /// What becomes of the text that a PDF has already.
+    /// What becomes of the text that a PDF has already, and of the existing OCR of an image.
     package var existingText: ExistingText = .replace
     /// Whether the PDFs of images are PDF/A-2b.
     package var isArchival: Bool = false
@@ -209,8 +209,8 @@ extension Profile {
         Option(
             "existing_text", \.existingText, noun: "treatment of existing text",
             help:
-                "Text in PDFs. replace: extract visible text and merge old OCR layers with a new reading; keep: extract both; "
-                + "ignore: recognise everything."),
+                "Text in PDFs, and ALTO, PAGE or hOCR beside images. replace: extract visible text, and use old OCR where it "
+                + "is better than a new reading; keep: use both without recognition; ignore: recognise everything."),
         Option("pdfa", \.isArchival, help: "Write the PDFs of image files as PDF/A-2b."),
         Option(
             "coordinates", \.coordinates, noun: "coordinate system",

@@ -13,6 +13,8 @@ package struct SourceRequest: Hashable, Sendable {
     package let isDigestOnly: Bool
     /// The caller looks for a copy elsewhere if the origin has handed files over and lacks the submitted version.
     package let prefersCopy: Bool
+    /// The job's `Companion` is wanted instead of its source.
+    package var isForCompanion: Bool = false
 
     package init(
         key: JobKey, batch: BatchID, source: SourceReference, pages: PageRange, fingerprint: SourceFingerprint?,

@@ -35,3 +35,19 @@ extension JobSpecification {
         set { signedURL = newValue.map { SignedURL(SourceReference(path: $0)) } }
     }
 }
+
+extension Record {
+    /// Whether a file's first job reruns for the existing OCR that a submission has found.
+    ///
+    /// A file that has only appeared beside a recognised image may be an export of that very result.
+    func hasOutdatedCompanion(beside submitted: JobSpecification, _ profile: Profile) -> Bool {
+        guard specification.pages == .all, outcome != .cancelled, profile.readsExistingOCR,
+            specification.origin == submitted.origin || !specification.source.isPath,
+            let found = Companion(stored: submitted.companion)
+        else { return false }
+        guard let known = Companion(stored: specification.companion) else {
+            return profile.existingText == .keep || outcome == .pending
+        }
+        return known.source == found.source && found.fingerprint != nil && known.fingerprint != found.fingerprint
+    }
+}

@@ -377,6 +377,12 @@ package final class SourcePrefetcher: @unchecked Sendable {
     }
 
     private func fetch(_ assignment: Assignment, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
+        fetchImage(assignment, ticket).flatMap {
+            resolver.addExistingOCR(to: $0, for: assignment, cancellation: ticket.cancellation)
+        }
+    }
+
+    private func fetchImage(_ assignment: Assignment, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
         let file = SourceFile(assignment.specification)
         if let file, let shared = takeTurn(JobEpoch(assignment), ticket, at: file) {
             if case .success(let source) = shared { prepare?(assignment, source, ticket.cancellation) }

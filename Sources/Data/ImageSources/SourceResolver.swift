@@ -32,6 +32,8 @@ package final class ResolvedSource: Sendable {
     private let modifiedNanoseconds: Int64?
     /// Of bytes in memory, which do not change.
     private let knownDigest = Mutex<SourceDigest?>(nil)
+    /// By `JobSpecification.companion`, because jobs of several batches may share the image.
+    let companions = Mutex<[[UInt8]: Result<[UInt8], Failure>]>([:])
 
     init(_ file: OpenFile, way: Way, grant: MemoryGrant? = nil, modifiedNanoseconds: Int64? = nil) {
         self.modifiedNanoseconds = way == .local ? file.facts.modifiedNanoseconds : modifiedNanoseconds
@@ -97,7 +99,7 @@ package struct SourceResolver: Sendable {
     }
 
     package let node: NodeID
-    let maximumBytes: Int
+    var maximumBytes: Int
     let spool: Spool?
     let peers: any SourcePeers
     let remotes: any RemoteSources
@@ -111,7 +113,7 @@ package struct SourceResolver: Sendable {
     package var overflowFolder: String?
     package let kept = KeptOriginals()
     /// For files that are fetched outside of any job.
-    private let originals = MemoryBudget(limit: MemoryFile.byteLimit)
+    let originals = MemoryBudget(limit: MemoryFile.byteLimit)
 
     /// How many times a file is requested when it turns out to be larger than announced.
     private static let sizeAttemptCount = 3
@@ -246,7 +248,7 @@ package struct SourceResolver: Sendable {
         return ResolvedSource(file, way: .shared)
     }
 
-    private func fetchUpload(
+    func fetchUpload(
         _ key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation, grant: (Int) -> MemoryGrant?
     ) -> Result<ResolvedSource, Failure> {
         var failure = Failure(.sourceMissing, "no node has the uploaded file; upload it again and retry the job")
@@ -332,7 +334,7 @@ package struct SourceResolver: Sendable {
 
     // MARK: From another node
 
-    private enum Fetched {
+    enum Fetched {
         case file(ResolvedSource)
         case failed(Failure)
         case notHere(String)
@@ -341,7 +343,7 @@ package struct SourceResolver: Sendable {
     }
 
     /// - Parameter version: refuses a file with another size or modification time.
-    private func fetch(
+    func fetch(
         _ request: SourceRequest, from other: NodeID, only version: SourceFingerprint? = nil,
         cancellation: SourceCancellation,
         grant: (Int) -> MemoryGrant?
@@ -385,7 +387,7 @@ extension SourceResolver {
     private static let guessedByteCount = 4 << 20
 
     /// From a store or a web server: one request where the size was known and right.
-    private func fetchRemote(
+    func fetchRemote(
         _ specification: JobSpecification, cancellation: SourceCancellation, grant: (Int) -> MemoryGrant?
     ) -> Result<ResolvedSource, Failure> {
         let source = specification.source

@@ -57,6 +57,8 @@ package struct SourceServer: Sendable {
         package var isOrigin: @Sendable (JobKey) throws -> Bool
         /// The job's specification, where its record is here.
         package var specification: @Sendable (JobKey) throws -> JobSpecification?
+        /// The same from whichever node has the record.
+        package var find: @Sendable (JobKey) throws -> JobSpecification? = { _ in nil }
 
         package init(
             isOrigin: @escaping @Sendable (JobKey) throws -> Bool,
@@ -88,6 +90,7 @@ package struct SourceServer: Sendable {
     /// - Parameter request: its key must have been computed from its other fields by the caller, never taken from the
     ///   other node.
     package func open(_ request: SourceRequest) -> Result<ServedSource, Refusal> {
+        if request.isForCompanion { return openCompanion(request) }
         guard request.source.isPath else {
             return resolver.kept.take(request.key, request.fingerprint).map { serve($0, request) }
                 ?? .failure(.notHere("the source is not a path"))
@@ -130,6 +133,15 @@ package struct SourceServer: Sendable {
         }
         return .failure(
             .notHere(specification == nil ? "it has no such job" : "it has no copy of the file"))
+    }
+
+    /// Only the job's record says which file that is.
+    private func openCompanion(_ request: SourceRequest) -> Result<ServedSource, Refusal> {
+        guard let job = try? jobs.find(request.key), job.origin == resolver.node,
+            let source = Companion(stored: job.companion)?.source
+        else { return .failure(.notHere("it has no such job")) }
+        return FileSource.openFile(source, maximumBytes: Companion.fileByteLimit).mapError { .failed($0) }
+            .map { ServedSource($0, of: source) }
     }
 
     /// A copy is kept under the key of its file's first job.

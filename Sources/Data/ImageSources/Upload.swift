@@ -35,6 +35,11 @@ extension JobSpecification {
         origin == .remoteCaller ? .remoteCaller : node
     }
 
+    /// Whether a copy with this fingerprint is of its file, or of the existing OCR that was uploaded with that.
+    package func hasCopy(_ copy: SourceFingerprint?) -> Bool {
+        copy == fingerprint || copy?.isUpload == true && copy == Companion(stored: companion)?.fingerprint
+    }
+
     /// Whether the source is a name for bytes in the spool.
     package var isUpload: Bool { origin == .remoteCaller && source.isPath }
 }

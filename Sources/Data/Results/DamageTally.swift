@@ -28,6 +28,9 @@ package struct DamageTally: Sendable {
     private var remarks = Group()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
+    /// Of images with existing OCR.
+    private var existingCount: Int = 0
+    private var improvedCount: Int = 0
     private var fixes: Set<String> = []
 
     package init() {}
@@ -36,6 +39,8 @@ package struct DamageTally: Sendable {
         for (index, page) in (record.result?.pages ?? []).enumerated() {
             if page.notes.textOrigin == .extracted { extractedCount += 1 }
             if page.notes.textOrigin == .kept { keptCount += 1 }
+            if page.notes.textOrigin == .existing { existingCount += 1 }
+            if page.notes.textOrigin == .improved { improvedCount += 1 }
             if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
             guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
@@ -71,12 +76,15 @@ package struct DamageTally: Sendable {
     /// Pages on which much ink gave no words.
     private var unreadInkCount: Int { wordless.count + partlyRead.count }
 
-    /// Says how many pages were not recognised, because they had their text; nil if there are none.
+    /// Says how many pages had their text already, and what became of it; nil if there are none.
     package var existingTextNote: String? {
-        let parts: [String] = [
+        let existing: String =
+            "existing OCR: \(Self.pages(existingCount)) kept, \(HumanText.count(UInt64(improvedCount))) improved"
+        var parts: [String] = [
             (extractedCount, "had visible text, which was extracted"), (keptCount, "kept an earlier OCR layer"),
         ]
         .filter { $0.0 > 0 }.map { "\(Self.pages($0.0)) \($0.1)" }
+        if existingCount + improvedCount > 0 { parts.append(existing) }
         return parts.isEmpty ? nil : parts.joined(separator: "; ") + " (--existing-text)"
     }
 
@@ -85,7 +93,8 @@ package struct DamageTally: Sendable {
         [
             ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
             ("unread_ink_pages", JSONValue(unreadInkCount)), ("remark_pages", JSONValue(remarks.count)),
-            ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount)),
+            ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount + existingCount)),
+            ("improved_pages", JSONValue(improvedCount)),
         ]
     }
 

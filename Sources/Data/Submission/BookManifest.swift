@@ -47,6 +47,12 @@ enum BookManifest {
         }
         var book = BookPages(name: name, pages: pages)
         book.unreadParts = manifest.unreadParts
+        // The OCR of a canvas with several images is of none of them.
+        for (page, urls) in zip(pages, manifest.readings) where page[0]?.count == 1 && !urls.isEmpty {
+            for image in page[0] ?? [] {
+                book.readings[image.source] = urls.filter(location.isReachable).map { resolve(location.source($0)) }
+            }
+        }
         return book
     }
 
@@ -98,7 +104,7 @@ enum BookManifest {
             hint: "write one object per line (JSON Lines), or CSV")
     }
 
-    private static func whole(_ source: inout ByteSource, name: String) throws(SubmissionError) -> [UInt8] {
+    static func whole(_ source: inout ByteSource, name: String) throws(SubmissionError) -> [UInt8] {
         let (document, isAll) = try source.beginning(limit: byteLimit + 1) { _ in false }
         guard isAll else { throw SubmissionError("the manifest \(name) is larger than \(byteLimit >> 20) MiB") }
         return document

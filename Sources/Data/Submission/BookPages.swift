@@ -73,6 +73,8 @@ package struct BookPages: Sendable {
     var declaredPages: Set<Int> = []
     /// The locations of the other files that belong to the page of each image, such as its transcriptions.
     package internal(set) var companions: [SourceReference: [String]] = [:]
+    /// Those of them that may be ALTO, PAGE or hOCR, the most promising first.
+    var readings: [SourceReference: [SourceReference]] = [:]
     /// Whether a batch has all these images, so that groups of one size and format were submitted together on purpose.
     private(set) var isRestricted: Bool = false
 

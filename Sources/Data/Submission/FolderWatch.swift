@@ -284,7 +284,7 @@ package final class FolderWatch: @unchecked Sendable {
             guard reason != SkipReason.sideFile, !Self.isTemporary(path, below: root) else { return }
             skipped.count += 1
             // A link to a folder matters more than a text file.
-            if skipped.count == 1 || reason != SkipReason.noImage {
+            if skipped.count == 1 || ![SkipReason.noImage, SkipReason.existingOCR].contains(reason) {
                 skipped.example = "\(SourceReference(bytes: path).text): \(reason)"
             }
         case .unreadable(let path, let reason, let persists):

@@ -78,6 +78,8 @@ struct IIIFManifest {
 
     /// The URLs of the images on each canvas.
     let pages: [[[UInt8]]]
+    /// The URLs of the ALTO, PAGE and hOCR of each canvas.
+    let readings: [[[UInt8]]]
     /// For `BookPages.unreadParts`.
     let unreadParts: [String]
     /// The manifest's own image for each URL of a static image service, which may lack the full size.
@@ -107,9 +109,19 @@ struct IIIFManifest {
             }
         }
         return IIIFManifest(
-            pages: canvases.map { images(on: $0).map { Array($0.utf8) } },
+            pages: canvases.map { images(on: $0).map { Array($0.utf8) } }, readings: canvases.map(readings),
             unreadParts: unreadParts(of: manifest, besides: canvases),
             substitutes: canvases.flatMap { canvas in bodies(on: canvas).flatMap { substitutes(for: $0, on: canvas) } })
+    }
+
+    private static func readings(of canvas: Node) -> [[UInt8]] {
+        (canvas["seeAlso"] + canvas["rendering"]).compactMap { link in
+            let kind: String = ["format", "profile"].compactMap(link.text).joined(separator: " ").lowercased()
+            let isNamedXML: Bool = kind.contains("xml") && link.address?.lowercased().contains("alto") == true
+            let isReading: Bool =
+                isNamedXML || ["alto", "hocr", "page+xml", "primaresearch"].contains(where: kind.contains)
+            return isReading ? link.address.map { Array($0.utf8) } : nil
+        }
     }
 
     private static func substitutes(for body: Node, on canvas: Node) -> [(url: [UInt8], own: [UInt8])] {

@@ -61,6 +61,13 @@ extension METSDocument {
             return isNamedImage ? true : METSDocument.otherExtensions.contains(fileExtension) ? false : nil
         }
 
+        /// As `CompanionFinder.rank`; nil unless it may be ALTO, PAGE or hOCR.
+        var readingRank: Int? {
+            let isMarkup: Bool = ["xml", "html", "hocr", "alto"].contains(where: (mediaType + fileExtension).contains)
+            guard isMarkup, isImage == false, !mediaType.contains("tei") else { return nil }
+            return names.lazy.compactMap { CompanionFinder.rank(of: $0.utf8) }.first ?? .max
+        }
+
         /// False for transcriptions, metadata and recordings.
         var mayHavePages: Bool { isImage != false || isLinked }
 

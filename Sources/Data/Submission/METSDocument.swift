@@ -179,25 +179,35 @@ struct METSDocument {
         book.orderProblem = orderProblem(of: divisions, all, positions)
         book.mixedFileCount = images.keys.count { Set(files[$0].locations).count > 1 }
         book.documentCount = files.count(where: \.isLinked)
-        book.companions = companions(of: images.mapValues(\.image.source), on: divisions)
+        for (source, others) in companions(of: images.mapValues(\.image.source), on: divisions) {
+            book.companions[source] = others.flatMap { files[$0].locations }
+                .map { String(decoding: PercentEncoding.decode($0), as: UTF8.self) }
+            // The later step of a workflow has improved on the earlier one.
+            let ranked: [(rank: Int, file: Int)] = others.compactMap { file in
+                files[file].readingRank.map { ($0, file) }
+            }
+            book.readings[source] = ranked.sorted { ($0.rank, $1.file) < ($1.rank, $0.file) }
+                .map { image(files[$0.file].locations) }.filter(\.isReachable).map(\.source)
+        }
         return book
     }
 
-    /// See `BookPages.companions`. The structure map outranks `GROUPID`.
+    /// The indices of the files for `BookPages.companions`. The structure map outranks `GROUPID`.
     ///
     /// - Parameter images: by the index of their file.
-    private func companions(of images: [Int: SourceReference], on pages: [Page]) -> [SourceReference: [String]] {
+    private func companions(of images: [Int: SourceReference], on pages: [Page]) -> [SourceReference: [Int]] {
         let byID: [String: Int] = Dictionary(files.indices.map { (files[$0].id, $0) }) { first, _ in first }
         let linked: [[Int]] = pages.map { Set($0.fileIDs.compactMap { byID[$0] }).sorted() }
         let pageCounts: [Int: Int] = Dictionary(linked.joined().map { ($0, 1) }, uniquingKeysWith: +)
         // Some libraries give one GROUPID to a whole volume.
         let grouped: [[Int]] = Dictionary(grouping: files.indices) { files[$0].groupID }
             .filter { $0 != nil && Set($1.map { files[$0].group.numbers }).count == $1.count }.map(\.value)
-        var companions: [SourceReference: [String]] = [:]
+        var companions: [SourceReference: [Int]] = [:]
         for page in grouped + linked {
-            let locations: [String] = page.filter { files[$0].isImage != true && pageCounts[$0, default: 0] <= 1 }
-                .flatMap { files[$0].locations }.map { String(decoding: PercentEncoding.decode($0), as: UTF8.self) }
-            for image in page.compactMap({ images[$0] }) where !locations.isEmpty { companions[image] = locations }
+            let others: [Int] = page.filter {
+                files[$0].isImage != true && pageCounts[$0, default: 0] <= 1 && !files[$0].locations.isEmpty
+            }
+            for image in page.compactMap({ images[$0] }) where !others.isEmpty { companions[image] = others }
         }
         return companions
     }

@@ -1,11 +1,13 @@
 // Files beside the scans that are not submitted.
 
 internal import ClusterModel
+internal import PageFormats
 
 /// Why files below a folder or prefix are passed over that nobody misses: reasons that are counted rather than listed.
 package enum SkipReason {
     package static let sideFile = "a macOS, Windows or NAS metadata file"
     package static let noImage = "not an image"
+    package static let existingOCR = "the OCR of an image, and no job of its own"
     package static let noImageName = "not named like an image"
     package static let filtered = "left out by --include or --exclude"
     package static let sinkOutput = "the output of a sink (another batch can name its pdf folder as a source)"
@@ -20,7 +22,9 @@ package enum SkipReason {
 
     /// Why a file that is not named like an image is skipped, given its first bytes; nil if it is an image all the same.
     package static func of(_ path: [UInt8], start: [UInt8]) -> String? {
-        guard let format = start.withUnsafeBytes(ImageFormat.sniff) else { return noImage }
+        guard let format = start.withUnsafeBytes(ImageFormat.sniff) else {
+            return PageMarkup(of: start) == nil || PageMarkup.isUnrelated(start) ? noImage : existingOCR
+        }
         // Office documents and much else are ZIP files inside, but have an extension. A number is none.
         let parts: [ArraySlice<UInt8>] = RawPath.name(of: path).split(separator: RawPath.dot)
         let isBare: Bool =
@@ -34,7 +38,7 @@ package enum SkipReason {
         let name = RawPath.name(of: path)
         switch reason {
         case sideFile: return SideFile.kind(inKey: path) ?? "other"
-        case noImage, noImageName, filtered, sinkOutput: break
+        case noImage, existingOCR, noImageName, filtered, sinkOutput: break
         default: return nil
         }
         guard let dot = name.lastIndex(of: RawPath.dot), dot != name.startIndex, name.endIndex - dot <= 12 else {

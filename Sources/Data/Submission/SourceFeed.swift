@@ -15,6 +15,8 @@ package struct SourceEntry: Hashable, Sendable {
     package let storageClass: StorageClass?
     /// Whether it is an object whose name does not tell whether it is an image.
     package internal(set) var isUnidentified: Bool = false
+    /// Its existing OCR.
+    package var companion: Companion?
 
     package init(
         source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?,
@@ -52,6 +54,13 @@ package enum FeedItem: Hashable, Sendable {
         return .skipped(source: source, reason: start == [] ? SkipReason.noImageName : reason)
     }
 
+    /// The same with the existing OCR of its image. Blocks.
+    package func paired(by finder: inout CompanionFinder, in book: BookPages? = nil) -> FeedItem {
+        guard case .entry(var entry) = self else { return self }
+        entry.companion = finder.companion(of: entry.source, listed: book?.readings[entry.source] ?? [])
+        return .entry(entry)
+    }
+
     /// The input that becomes a job, if any.
     package var source: SourceReference? {
         switch self {
@@ -76,6 +85,7 @@ package struct SourceFeed: Sendable {
     package var filter = SourceFilter()
     /// The pages of the manifest, if `checkManifest` has found it to be a METS file or a IIIF manifest.
     package var book: BookPages?
+    package var finder = CompanionFinder()
     let remotes: any RemoteListing
     /// Absolute folder that relative sources start from.
     let base: [UInt8]
@@ -159,10 +169,10 @@ package struct SourceFeed: Sendable {
             let starts: [[UInt8]?] = try remotes.beginnings(of: objects.compactMap(\.unidentified))
             return zip(objects, starts).allSatisfy { body($0.identified(by: $1)) }
         }
-        var problem: SubmissionError?
+        var (problem, finder): (SubmissionError?, CompanionFinder) = (nil, finder)
         try readAll { found in
             unused.removeAll { $0.applies(found) }
-            let item: FeedItem = filter.applied(to: found)
+            let item: FeedItem = filter.applied(to: found).paired(by: &finder, in: book)
             guard item.unidentified != nil else {
                 hasReadAll = body(item)
                 return hasReadAll

@@ -17,7 +17,7 @@ package enum SourceCodec {
         }
         if let fingerprint = question.fingerprint { request.fingerprint = CoordinationCodec.encode(fingerprint) }
         request.digestOnly = question.isDigestOnly
-        request.prefersCopy = question.prefersCopy
+        (request.prefersCopy, request.companion) = (question.prefersCopy, question.isForCompanion)
         return request
     }
 
@@ -30,10 +30,12 @@ package enum SourceCodec {
         guard key == JobKeys.key(batch: batch, source: source, pages: pages) else {
             throw .malformed("job under a foreign key")
         }
-        return SourceRequest(
+        var question = SourceRequest(
             key: key, batch: batch, source: source, pages: pages,
             fingerprint: request.hasFingerprint ? try CoordinationCodec.decode(request.fingerprint) : nil,
             isDigestOnly: request.digestOnly, prefersCopy: request.prefersCopy)
+        question.isForCompanion = request.companion
+        return question
     }
 
     package static func encode(_ offer: SpoolOffer) -> Ocr_V1_SpoolEntry {

@@ -23,6 +23,9 @@ package struct StrokeTest {
         static let edgeShare: Double = 0.8
         /// Of the strokes, the share that crosses both those edges if they are hatching.
         static let hatchedShare: Double = 0.7
+        /// A bar is darker than this level over this share of a word.
+        static let barLevel: Int = 50
+        static let barShare: Double = 0.6
     }
 
     private struct Measures {
@@ -54,6 +57,22 @@ package struct StrokeTest {
         return Rules.strokesPerLetter.contains(found.strokeCount / Double(count))
             && found.coveredShare >= Rules.coveredShare
             && found.edgeStrokeCount < Rules.hatchedShare * found.strokeCount
+    }
+
+    /// Whether a word lies under a bar or on blank paper. Unlike `shows`, it suits handwriting and rough boxes.
+    package func conceals(_ word: Word, in line: Line) -> Bool {
+        let box: PageBox = word.box.intersection(sheet)
+        guard line.isLevel, box.height >= 1, box.width > box.height, word.text.core.count > 1 else { return false }
+        let isBarred: Bool = Rules.crossings[1...3].allSatisfy { share in
+            let row: [Int] = (Int(box.left)..<Int(box.right)).map { grey($0, Int(box.top + share * box.height)) }
+            let longest = Double(row.split { $0 > Rules.barLevel }.map(\.count).max() ?? 0)
+            return longest >= max(Rules.barShare * box.width, box.height)
+        }
+        if isBarred, !isNegative { return true }
+        guard measure(word, line) == nil else { return false }
+        // A word that is only spread over its line may fall into a gap.
+        let pitches: [Double] = line.words.map { $0.box.width / Double($0.text.count) }
+        return pitches.contains { abs($0 - pitches[0]) > 1 } || line.words.allSatisfy { measure($0, line) == nil }
     }
 
     /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.

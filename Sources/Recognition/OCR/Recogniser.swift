@@ -109,12 +109,13 @@ package final class Recogniser {
     ///   - pageBegins: told the number of each page, counted from 1, before it is decoded.
     ///   - picture: takes the pages that were not read with certainty, as image files, each after its `pageBegins`.
     ///   - pictureSidePixels: their size; see `OriginalPage.encoded`.
+    ///   - existing: the OCR that the file has already. A PDF or an archive does without.
     ///   - tolerance: what may cost one page of several.
     /// - Throws: the first failure of a page where no page can be read, or where it is not the page's own: else the page's
     ///   result says why it was not read.
     package func recognise(
         image: UnsafeRawBufferPointer, version: [Int64]? = nil, language: String, profile: Profile,
-        pages: PageRange = .all,
+        pages: PageRange = .all, existing: ExistingOCR? = nil,
         limits: RecognitionLimits = RecognitionLimits(), tolerance: PageTolerance = PageTolerance(),
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all },
         pageBegins: (Int) -> Void = { _ in }, pictureSidePixels: Int = 0, picture: ((Int, [UInt8]) -> Void)? = nil
@@ -142,6 +143,10 @@ package final class Recogniser {
                 ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
         let choices: [NamedModel] =
             candidates == nil ? [] : LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
+        let isImage: Bool = decoder.document == nil && decoder.archive == nil
+        let existing: ExistingPages? = existing.flatMap {
+            isImage ? ExistingPages($0, pageCount: decoder.pageCount) : nil
+        }
         var firstFailure: Failure?
         // What the notes of unread pages say of the file, for a failure that takes their place.
         var unnamed: [String] = []
@@ -155,7 +160,7 @@ package final class Recogniser {
             var page: ReadPage
             do throws(Failure) {
                 if let failure = tolerance.lostPages[number] { throw failure }
-                page = try read(decoder, job, keepsPicture: picture != nil) { used in
+                page = try read(decoder, job, beside: existing, keepsPicture: picture != nil) { used in
                     engine = used
                     models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
                 }

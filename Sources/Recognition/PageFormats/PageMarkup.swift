@@ -39,6 +39,12 @@ package enum PageMarkup: String, Sendable {
         self = format
     }
 
+    /// Whether a text is XML or HTML of another kind, such as metadata that is named like an image.
+    package static func isUnrelated(_ text: [UInt8]) -> Bool {
+        guard let markup = PageMarkup(of: text) else { return text.first { $0 > 0x20 } == UInt8(ascii: "<") }
+        return markup == .hocr && text.prefix(headByteCount).firstRange(of: "ocr".utf8) == nil
+    }
+
     /// The pages of a text in UTF-8; one or more.
     package func readings(of text: [UInt8]) throws(XMLReader.Malformed) -> [Reading] {
         let root = try MarkupElement(self == .hocr ? Self.body(ofHTML: text) : text)
@@ -71,7 +77,9 @@ package enum PageMarkup: String, Sendable {
                     ($0.cell?.row ?? 0, $0.cell?.column ?? 0) < ($1.cell?.row ?? 0, $1.cell?.column ?? 0)
                 }
             }
-            let image: String? = element["imageFilename"] ?? description?.all("fileName").first?.text.trimmed
+            let image: String? =
+                element["imageFilename"] ?? description?.all("fileName").first?.text.trimmed
+                ?? element["title"].flatMap { $0.split(separator: "\"").dropFirst().first.map(String.init) }
             return Reading(page: page, text: text, image: image)
         }
     }

@@ -93,7 +93,7 @@ package struct RecognitionWorker: WorkerRecogniser {
         var recognition = try recogniser.recognise(
             image: image, version: request.fileVersion, language: request.language,
             profile: request.profile,
-            pages: request.pages, limits: limits,
+            pages: request.pages, existing: request.existingOCR, limits: limits,
             tolerance: PageTolerance(
                 isRepeated: request.isRepeated,
                 lostPages: Dictionary(

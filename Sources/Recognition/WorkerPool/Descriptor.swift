@@ -15,18 +15,21 @@ package final class OpenedSource: Sendable {
     package let answer: StoredResult?
     /// Whether the file is not the one that was submitted. Then it must not give a part of a split file.
     let hasChanged: Bool
+    let existingOCR: ExistingOCR?
 
     /// Takes over `descriptor`: a regular file or memory file opened for reading. Its offset is neither used nor moved.
     package init(descriptor: CInt) {
         self.descriptor = descriptor
         owner = nil
         answer = nil
-        hasChanged = false
+        (hasChanged, existingOCR) = (false, nil)
     }
 
     /// Lends a descriptor that `owner` keeps open as long as it lives.
-    package init(descriptor: CInt, of owner: any AnyObject & Sendable, hasChanged: Bool = false) {
-        self.hasChanged = hasChanged
+    package init(
+        descriptor: CInt, of owner: any AnyObject & Sendable, hasChanged: Bool = false, existingOCR: ExistingOCR? = nil
+    ) {
+        (self.hasChanged, self.existingOCR) = (hasChanged, existingOCR)
         self.descriptor = descriptor
         self.owner = owner
         answer = nil
@@ -35,7 +38,7 @@ package final class OpenedSource: Sendable {
     /// No image: the job's result is known.
     package init(answer: StoredResult) {
         descriptor = -1
-        hasChanged = false
+        (hasChanged, existingOCR) = (false, nil)
         owner = nil
         self.answer = answer
     }

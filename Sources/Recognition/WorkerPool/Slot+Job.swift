@@ -40,11 +40,12 @@ extension Slot {
             }
             (descriptor, hasChanged) = (opened.descriptor, opened.hasChanged)
         }
-        let request = WorkerRequest(
+        var request = WorkerRequest(
             key: assignment.key, language: assignment.specification.language, profile: assignment.profile,
             pages: assignment.specification.pages, limits: configuration.limits, engine: engineUse(for: assignment),
             isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment),
             pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0)
+        request.existingOCR = try? source.get().existingOCR
         worker.forgetErrors()
         let clock = PageClock(configuration, pid: worker.pid)
         // The worker gets its own copy of the descriptor, which `source` keeps open until then.
@@ -105,7 +106,7 @@ extension Slot {
             revised.digest != first.recognition?.result.digest
         else { return .answered(whole) }
         var request: WorkerRequest = given
-        request.revisedResult = revised.body
+        (request.revisedResult, request.existingOCR) = (revised.body, nil)
         // A worker that is gone shows as its end.
         _ = worker.send(
             .job(request), descriptor: image, by: MonotonicClock.deadline(after: configuration.hardDeadline))

@@ -140,7 +140,9 @@ extension WorkerRequest {
             writer.integer(page.failure.code.rawValue)
             writer.string(page.failure.detail)
         }
-        writer.bytes += revisedResult
+        writer.flag(existingOCR != nil)
+        for text in existingOCR.map({ [$0.name, $0.imageName, $0.problem ?? ""] }) ?? [] { writer.string(text) }
+        writer.bytes += existingOCR?.bytes ?? revisedResult
     }
 
     init?(from reader: inout ByteReader) {
@@ -164,6 +166,15 @@ extension WorkerRequest {
             key: JobKey(Bits128(high: high, low: low)), language: language, profile: profile,
             pages: first == 0 ? .all : .pages(first: Int(first), last: Int(last)), limits: limits,
             engine: engine, isRepeated: isRepeated, lostPages: lostPages, pictureSidePixels: Int(pictureSide))
-        (self.step, revisedResult) = (AssemblyStep(rawValue: step), Array(reader.rest()))
+        self.step = AssemblyStep(rawValue: step)
+        guard let hasExistingOCR = reader.flag() else { return nil }
+        guard hasExistingOCR else {
+            revisedResult = Array(reader.rest())
+            return
+        }
+        guard let name = reader.string(), let image = reader.string(), let problem = reader.string() else { return nil }
+        var existing = ExistingOCR(name: name, imageName: image)
+        (existing.bytes, existing.problem) = (Array(reader.rest()), problem.isEmpty ? nil : problem)
+        existingOCR = existing
     }
 }

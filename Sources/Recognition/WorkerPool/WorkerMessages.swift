@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 12
+    package static let protocolVersion: UInt16 = 13
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -132,6 +132,8 @@ package struct WorkerRequest: Hashable, Sendable {
     /// The job's encoded result after a fallback engine, whose self-contained PDF is to get the new words. Empty for a
     /// job that is to be recognised.
     package var revisedResult: [UInt8] = []
+    /// Not together with `revisedResult`.
+    package var existingOCR: ExistingOCR?
 
     package init(
         key: JobKey, language: String, profile: Profile, pages: PageRange, limits: ImageLimits,

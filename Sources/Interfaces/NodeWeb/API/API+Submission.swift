@@ -224,7 +224,17 @@ private struct SourceFilter: SubmissionFilter {
         let batch: Batch = try await api.host.batch(named: name)
         try await compound?.add(entries.count, in: batch.id)
         let allowed: [Bool] = await api.rules.allow(sources: entries.map { $0.source })
+        let companions: [SourceReference] = entries.compactMap {
+            if case .input(let own) = $0 { own.companion?.source } else { nil }
+        }
+        let forbidden = Set(zip(companions, await api.rules.allow(sources: companions)).filter { !$1 }.map(\.0))
         let checked: [SubmitEntry] = zip(entries, allowed).map { entry, isAllowed in
+            if isAllowed, case .input(var own) = entry, let companion = own.companion,
+                forbidden.contains(companion.source)
+            {
+                own.companion = nil
+                return .input(own)
+            }
             guard !isAllowed else { return entry }
             // Under a name that no file has: the dashboard shows the pictures of failed jobs, too.
             let name = SourceReference(bytes: entry.source.bytes + " (not allowed)".utf8)

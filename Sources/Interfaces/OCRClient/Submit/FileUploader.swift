@@ -49,18 +49,39 @@ package struct FileUploader: SubmissionFilter {
                 let file: OpenFile = try FileSource.openFile(source, maximumBytes: .max).get()
                 return (file, try file.uploadFingerprint(name: source))
             }
-            let upload: SubmitEntry = .input(
-                SourceEntry(
-                    source: source, language: found.language, priority: found.priority, fingerprint: fingerprint))
+            var sent = SourceEntry(
+                source: source, language: found.language, priority: found.priority, fingerprint: fingerprint)
+            var files: [(file: OpenFile, fingerprint: SourceFingerprint)] = [(file, fingerprint)]
+            sent.companion = found.companion
+            if let path = found.companion?.source, path.isPath {
+                // The job says that it lacks a file which could not be sent.
+                let read = try? await disk.run {
+                    let file: OpenFile = try FileSource.openFile(path, maximumBytes: Companion.fileByteLimit).get()
+                    return (file, try file.uploadFingerprint(name: path))
+                }
+                sent.companion = Companion(path, read?.1 ?? SourceFingerprint(uploadOf: 0, digestPrefix: 0))
+                if let read { files.append(read) }
+            }
+            let upload: SubmitEntry = .input(sent)
             if isDryRun { return upload }
             let names: [String] = [batch, source.text].map { PercentEncoding.encode($0.utf8, keepsSlash: false) }
-            let target: String =
+            func target(_ fingerprint: SourceFingerprint) -> String {
                 "/v1/rpc/upload?batch=\(names[0])&source=\(names[1])&bytes=\(fingerprint.byteCount)"
-                + "&fingerprint=\(fingerprint.modifiedNanoseconds)"
+                    + "&fingerprint=\(fingerprint.modifiedNanoseconds)"
+            }
+            let question: String =
+                target(fingerprint) + "&companion=\(files[files.count - 1].fingerprint.modifiedNanoseconds)"
             try await retrying {
-                guard try await exchange(.GET, target) != "done" else { return }
-                let body = pieces(of: file, source, disk)
-                _ = try await exchange(.PUT, target, body: .stream(body, length: .known(fingerprint.byteCount)))
+                // A node of 0.4 refuses the second question, and reads no existing OCR.
+                if try await exchange(.GET, target(fingerprint)) == "done" {
+                    guard files.count > 1, (try? await exchange(.GET, question)) == "wanted" else { return }
+                }
+                // The existing OCR is kept under the name of its image.
+                for (file, fingerprint) in files {
+                    let body = pieces(of: file, source, disk)
+                    _ = try await exchange(
+                        .PUT, target(fingerprint), body: .stream(body, length: .known(fingerprint.byteCount)))
+                }
             }
             uploaded(source, fingerprint)
             return upload

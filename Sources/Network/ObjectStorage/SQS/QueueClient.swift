@@ -3,7 +3,7 @@
 // No retries here: who polls comes again, and a message that was not deleted is delivered again.
 
 import AsyncHTTPClient
-internal import ClusterModel
+package import ClusterModel
 internal import Crypto
 internal import Glibc
 internal import NIOCore

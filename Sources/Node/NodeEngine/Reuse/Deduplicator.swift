@@ -10,6 +10,7 @@
 // - A result is reused only after the result itself has shown that it is for the same bytes, pages, language, profile,
 //   engine and models (`KnownResult.copy`). The index, here or on another node, is only a hint.
 // - Only jobs of epoch 0 are deduplicated: a job that an operator asks for again is recognised again.
+// - A job with existing OCR neither takes a result nor gives one.
 // - A job waits for another only while a worker runs that one, and for a bounded time. Waiting therefore never takes
 //   longer than recognition would, and no two jobs wait for each other.
 
@@ -112,7 +113,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// An assignment will run here and be answered by `ended`. Told again when a slot gets it.
     package func expect(_ assignment: Assignment) {
-        guard assignment.epoch == 0 else { return }
+        guard assignment.epoch == 0, !assignment.hasExistingOCR else { return }
         locked { if entries[JobEpoch(assignment)] == nil { entries[JobEpoch(assignment)] = Entry() } }
     }
 
@@ -185,7 +186,7 @@ package final class Deduplicator: @unchecked Sendable {
         var learned: (content: ContentKey, result: KnownResult, isOwn: Bool)?
         if case .recognised(let stored) = outcome, let result = try? ResultCodec.decode(stored.body),
             // What could not be read once may be read another time.
-            result.unreadPageCount == 0
+            result.unreadPageCount == 0, !assignment.hasExistingOCR
         {
             let (pages, language) = (assignment.specification.pages, assignment.specification.language)
             let known = KnownResult(
@@ -276,4 +277,8 @@ package final class Deduplicator: @unchecked Sendable {
         defer { condition.unlock() }
         return body()
     }
+}
+
+extension Assignment {
+    fileprivate var hasExistingOCR: Bool { profile.readsExistingOCR && !specification.companion.isEmpty }
 }

@@ -89,7 +89,7 @@ package final class SampleWorkers: Sendable {
         let pool = WorkerPool(
             configuration,
             openSource: { [prefetcher] assignment in
-                prefetcher.open(assignment).map { OpenedSource(descriptor: $0.descriptor, of: $0) }
+                prefetcher.open(assignment).map { $0.opened(for: assignment) }
             },
             validate: { [product] stored in
                 // Lines are checked when they are decoded.

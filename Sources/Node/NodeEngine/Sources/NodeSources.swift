@@ -10,6 +10,7 @@ import Membership
 import NodeCluster
 import NodeCore
 import NodeSupport
+import struct Submission.Transcription
 import SystemSupport
 import Wire
 import WorkerPool
@@ -80,7 +81,7 @@ package struct NodeSources: Sendable {
                 resolver.kept.keep(source, for: assignment.specification, key: assignment.key)
             }
             let hasChanged: Bool = source.hasChanged(for: assignment)
-            let opened = OpenedSource(descriptor: source.descriptor, of: source, hasChanged: hasChanged)
+            let opened = source.opened(for: assignment, hasChanged: hasChanged)
             return switch deduplicator?.answer(assignment) ?? .recognise {
             case .recognise: .success(opened)
             case .reused where hasChanged: .success(opened)
@@ -105,12 +106,12 @@ package struct NodeSources: Sendable {
 
     /// What answers other nodes that ask for files.
     package var answers: SourcePeerAnswers {
-        SourcePeerAnswers(
-            server: SourceServer(
-                resolver,
-                jobs: SourceServer.Jobs(
-                    isOrigin: { [node, reader] in try reader.servesFile(of: $0, as: node) },
-                    specification: { [reader] in try reader.record($0)?.record.specification })),
+        var jobs = SourceServer.Jobs(
+            isOrigin: { [node, reader] in try reader.servesFile(of: $0, as: node) },
+            specification: { [reader] in try reader.record($0)?.record.specification })
+        jobs.find = { key in try needs(SourceCancellation()).find([key], false).jobs[key]?.specification }
+        return SourcePeerAnswers(
+            server: SourceServer(resolver, jobs: jobs),
             receiver: SpoolReceiver(resolver, spool: spool),
             firstPass: { [reader] in try reader.firstPass(of: $0) },
             isLeaving: { [loop] in loop.latestDrain?.mode == .leave },
@@ -141,6 +142,29 @@ package struct NodeSources: Sendable {
 
     private var targets: SpoolSender.Targets {
         { [node, loop] key in loop.snapshot?.placement.successors(of: node, for: key) ?? [] }
+    }
+}
+
+extension ResolvedSource {
+    /// What a slot hands to its worker.
+    func opened(for assignment: Assignment, hasChanged: Bool = false) -> OpenedSource {
+        func name(_ source: SourceReference?) -> String {
+            String(decoding: source?.bytes.split(separator: UInt8(ascii: "/")).last?.suffix(255) ?? [], as: UTF8.self)
+        }
+        let existing: ExistingOCR? = companion(for: assignment).map { read in
+            let job: JobSpecification = assignment.specification
+            var existing = ExistingOCR(
+                name: name(Companion(stored: job.companion)?.source), imageName: name(job.source))
+            switch read {
+            case .success(let bytes):
+                existing.bytes = Array(Transcription.utf8(ofXML: bytes).prefix(Companion.fileByteLimit))
+            case .failure(let failure) where failure.code == .tooManyBytes:
+                existing.problem = "it is larger than \(Companion.fileByteLimit >> 20) MiB"
+            case .failure(let failure): existing.problem = failure.detail
+            }
+            return existing
+        }
+        return OpenedSource(descriptor: descriptor, of: self, hasChanged: hasChanged, existingOCR: existing)
     }
 }
 

@@ -43,7 +43,14 @@ struct OriginalNeeds {
         /// Whether `retry` would read it, or a PDF is made of it although its client has it too.
         fileprivate var isUseful: Bool = false
 
-        var file: JobSpecification { job.specification }
+        /// Of the copy that was asked about, which may be the job's uploaded existing OCR.
+        fileprivate var copy: SourceFingerprint?
+
+        var file: JobSpecification {
+            var file: JobSpecification = job.specification
+            file.fingerprint = copy ?? file.fingerprint
+            return file
+        }
         /// Whether it is worth handing over, but no loss if it is gone.
         var isSpare: Bool { isUseful && !isNeeded }
         fileprivate var isNeeded: Bool { hasOtherUse || !pending.isEmpty }
@@ -65,9 +72,12 @@ struct OriginalNeeds {
     func needs(ofCopies copies: [(key: JobKey, fingerprint: SourceFingerprint?)]) throws -> [Need] {
         zip(try needs(of: copies.map(\.key)), copies).map { need, copy in
             switch need {
-            case .needed(let original): original.file.fingerprint == copy.fingerprint ? need : .noJob
-            case .ended(let file): file.fingerprint == copy.fingerprint ? need : .noJob
-            case .noJob, .unknown: need
+            case .needed(var original):
+                guard original.file.hasCopy(copy.fingerprint) else { return .noJob }
+                original.copy = copy.fingerprint
+                return .needed(original)
+            case .ended(let file): return file.hasCopy(copy.fingerprint) ? need : .noJob
+            case .noJob, .unknown: return need
             }
         }
     }

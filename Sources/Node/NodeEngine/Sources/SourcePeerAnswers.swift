@@ -28,6 +28,7 @@ package struct SourcePeerAnswers: Sendable {
         let server = server
         let firstPass = firstPass
         let opened = try await disk.run {
+            if question.isForCompanion { return server.open(question) }
             var answer = server.open(Self.request(question, question.batch, pages: question.pages))
             // A part of a file was submitted by whoever counted its pages, and a second pass by whoever was asked for it; the
             // file itself was submitted here.

@@ -55,7 +55,7 @@ package struct SpoolSweeper: Service {
         if fingerprint?.isUpload == true, !spool.isCrowded {
             // Even a finished upload stays while there is room, for `redo` and the dashboard.
             let found: OriginalNeeds.Found = try needs.find([key], false)
-            if found.jobs[key]?.specification.fingerprint == fingerprint { return .pending }
+            if found.jobs[key]?.specification.hasCopy(fingerprint) == true { return .pending }
             return found.unknown.isEmpty ? .stale : .unknown
         }
         return switch try needs.needs(ofCopies: [(key, fingerprint)])[0] {

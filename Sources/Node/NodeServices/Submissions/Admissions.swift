@@ -5,6 +5,7 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import ImageSources
+import Membership
 import NodeEngine
 import NodeSupport
 import ObjectStorage
@@ -63,6 +64,7 @@ package struct Admissions: ClusterUser {
         let isComparedNow: Bool = batch.sink != nil || header.dryRun || header.isFromRemoteCaller
         let clashes: [SourceReference: PathClash] =
             compared == nil && isComparedNow ? try await self.clashes(of: entries, in: batch, header) : compared ?? [:]
+        let takesCompanions: Bool = await takesCompanions(of: entries, in: batch, note: &progress.note)
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
             if outputs.contains(given.bytes) {
@@ -129,6 +131,12 @@ package struct Admissions: ClusterUser {
                 batch: batch.id, source: source, language: language, priority: priority, fingerprint: entry.fingerprint,
                 origin: origin, signedURL: source == given ? nil : SignedURL(given))
             if source.isPath { job.sender = sender }
+            if takesCompanions, let companion = Companion(stored: Array(entry.companion)),
+                companion.source == companion.source.withoutSecrets, entry.companion.count <= Limits.companionByteCount,
+                !header.isFromRemoteCaller || !companion.source.isPath || companion.fingerprint?.isUpload == true
+            {
+                job.companion = companion.stored
+            }
             submissions.append(
                 Submission(key: JobKeys.key(batch: batch.id, source: source, pages: .all), specification: job))
         }
@@ -173,6 +181,29 @@ package struct Admissions: ClusterUser {
             }
         }
         return answer
+    }
+
+    /// Whether the jobs of a chunk get the existing OCR that its entries name.
+    ///
+    /// - Parameter note: is told why not.
+    private func takesCompanions(
+        of entries: [Ocr_V1_SubmitEntry], in batch: Batch, note: inout String
+    ) async -> Bool {
+        guard entries.contains(where: { !$0.companion.isEmpty }) else { return false }
+        var (reason, isTaken): (String?, Bool) = (nil, false)
+        if let other = await questions.otherNodes().first(where: { $0.member.facts.version != NodeFacts.version }) {
+            // Its replicas would lack the field, and never agree with the others.
+            reason =
+                "while node \(other.member.facts.name) runs another version; finish the upgrade, and use a new batch"
+        } else {
+            // A second pass may read it.
+            isTaken = true
+            if !batch.profile.readsExistingOCR { reason = "at --quality plain, unless --existing-text is keep" }
+        }
+        if let reason, batch.profile.existingText != .ignore {
+            note = "the existing OCR of these images is not read \(reason)"
+        }
+        return isTaken
     }
 
     /// What an admission would count, from the ledgers as they are.

@@ -97,6 +97,7 @@ actor PrefixListing {
         let lister = dependencies.lister(location)
         var current: ListedPage? = try await lister.page(
             token: nil, startAfter: start.hasLastKey ? Array(start.lastKey) : nil)
+        var finder = ListedCompanions(lister: lister, isResumed: start.hasLastKey)
         while let page = current {
             try Task.checkCancellation()
             async let next = Self.page(after: page, from: lister)
@@ -106,7 +107,7 @@ actor PrefixListing {
                     for: RemoteObject(source: source, fingerprint: object.fingerprint), below: prefix, rules: rules,
                     filter: filter)
             }
-            try await take(lister.identified(items))
+            try await take(finder.pair(lister.identified(items), on: page))
             if let last = page.objects.last { cursor.lanes[lane].lastKey = Data(last.key) }
             checkpoint(isUrgent: errors.removeValue(forKey: lane) != nil)
             current = try await next

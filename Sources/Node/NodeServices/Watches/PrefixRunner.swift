@@ -127,6 +127,8 @@ final class PrefixRunner: WatchRunner {
     private let submit: @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission
     private let sleep: @Sendable (Duration) async throws -> Void
     private let state = Mutex(State())
+    /// Knows the objects that scans and events have named.
+    private let finder = Mutex(CompanionFinder())
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
     /// The pause after a failed scan or request.
@@ -287,6 +289,7 @@ final class PrefixRunner: WatchRunner {
     private func entry(_ object: ListedObject) -> KnownBlocks.Entry? {
         let entry = KnownBlocks.Entry(
             source: lister.prefix.with(key: object.key).source, fingerprint: object.fingerprint)
+        finder.withLock { $0.add(entry.source, object.fingerprint) }
         return item(entry) == nil ? nil : entry
     }
 
@@ -301,7 +304,12 @@ final class PrefixRunner: WatchRunner {
         var outcome = WatchSubmission()
         do throws(StoreError) {
             let messages: [Ocr_V1_SubmitEntry] = try await lister.identified(entries.compactMap(item)).compactMap {
-                if case .entry(let entry) = $0 { Ocr_V1_SubmitEntry(entry) } else { nil }
+                item in
+                if case .entry(let entry) = finder.withLock({ item.paired(by: &$0) }) {
+                    Ocr_V1_SubmitEntry(entry)
+                } else {
+                    nil
+                }
             }
             if !messages.isEmpty { outcome = await submit(messages) }
         } catch {

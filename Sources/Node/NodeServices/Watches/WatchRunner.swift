@@ -117,6 +117,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     private let started: Int64 = Int64(Date().timeIntervalSince1970 * 1e9)
     private let state = Mutex(WatchMetrics())
     private let folder = Mutex<FolderWatch?>(nil)
+    private let finder = Mutex(CompanionFinder())
 
     /// - Parameters:
     ///   - mountPoints: as of `FolderWatch`.
@@ -161,11 +162,13 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     }
 
     func take(_ files: [WatchedFile]) -> Bool {
+        finder.withLock { $0.refresh() }
         let entries = files.map { file in
-            Ocr_V1_SubmitEntry(
-                SourceEntry(
-                    source: SourceReference(bytes: file.path), language: rules.language(for: file.path), priority: nil,
-                    fingerprint: file.fingerprint))
+            var entry = SourceEntry(
+                source: SourceReference(bytes: file.path), language: rules.language(for: file.path), priority: nil,
+                fingerprint: file.fingerprint)
+            entry.companion = finder.withLock { $0.companion(of: entry.source) }
+            return Ocr_V1_SubmitEntry(entry)
         }
         state.withLock { state in
             state.isBusy = true

@@ -92,7 +92,7 @@ extension ImageDecoder {
     }
 
     /// Pixels per inch of the capture, or else for display (ITU T.800 §I.5.3.7).
-    private static func resolution(_ boxes: ByteView) -> (across: Double, down: Double)? {
+    static func resolution(_ boxes: ByteView) -> (across: Double, down: Double)? {
         guard let start = boxes.offset(of: "resc", within: boxes.count) ?? boxes.offset(of: "resd", within: boxes.count)
         else { return nil }
         func perInch(_ fraction: Int, _ exponent: Int) -> Double? {

@@ -40,6 +40,9 @@ struct TIFFDirectory: Hashable, Sendable {
     var stripByteCount: Int?
     /// Whether the first pixel of a byte is its lowest bit.
     var isBitReversed = false
+    /// Pixels along a row per inch, or else per centimetre; 0 where it does not say.
+    var resolution: Double = 0
+    var isMetric = false
     /// Whether it lies beyond the end of the file, and so stands for all pages from here on.
     var isMissing = false
 
@@ -205,6 +208,13 @@ struct TIFFFile {
         for index in 0..<entryCount {
             // The first of several entries with one tag counts, as it does for libtiff: both must see the same size.
             let entry = entries + index * entrySize
+            if view.uint16(entry, bigEndian: isBigEndian) == 282,
+                let start = isBigTIFF ? entry + 12 : pointer(at: entry + 8),
+                let over = view.uint32(start, bigEndian: isBigEndian),
+                let under = view.uint32(start + 4, bigEndian: isBigEndian), under > 0
+            {
+                directory.resolution = Double(over) / Double(under)
+            }
             guard let tag = view.uint16(entry, bigEndian: isBigEndian), Self.tags.contains(tag),
                 known.insert(tag).inserted, let (value, valueOffset) = firstValue(of: entry)
             else { continue }
@@ -231,6 +241,7 @@ struct TIFFFile {
                 directory.orientation = Orientation(tagValue: value)
                 directory.orientationOffset = valueOffset
             case 277: directory.samplesPerPixel = value
+            case 296: directory.isMetric = value == 3
             case 322: directory.tileWidth = value
             case 323: directory.tileHeight = value
             default: break
@@ -241,7 +252,7 @@ struct TIFFFile {
     }
 
     private static let tags: Set<Int> = [
-        254, 255, 256, 257, 258, 259, 262, 266, 273, 274, 277, 279, 281, 322, 323, 330, 338, 339, 50_706,
+        254, 255, 256, 257, 258, 259, 262, 266, 273, 274, 277, 279, 281, 296, 322, 323, 330, 338, 339, 50_706,
     ]
 
     /// Offsets in an entry, the first of them.

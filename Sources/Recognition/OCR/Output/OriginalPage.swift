@@ -5,10 +5,12 @@ import ClusterModel
 
 extension PageResult {
     /// Whether a fallback engine should reread the page. Of a page with text of its own, it rereads only a scan under
-    /// that text, and none whose OCR layer is kept.
+    /// that text, and none whose existing OCR is kept.
     package var needsFallback: Bool {
         let hasScan: Bool = notes.hasUnreadInk || notes.estimate?.evidence.isEmpty == false
-        return (notes.textOrigin == nil || notes.textOrigin != .kept && hasScan) && PageThreshold.review.selects(self)
+        let isRead: Bool = notes.textOrigin == nil || notes.textOrigin == .improved
+        let isKept: Bool = notes.textOrigin == .kept || notes.textOrigin == .existing
+        return (isRead || !isKept && hasScan) && PageThreshold.review.selects(self)
     }
 }
 

@@ -1,0 +1,72 @@
+// The existing OCR of a job, which comes the same ways as its image, except that a drain hands over only an upload.
+
+package import ClusterModel
+import Synchronization
+
+extension ResolvedSource {
+    /// The bytes of an assignment's `Companion`; nil if it reads none.
+    package func companion(for assignment: Assignment) -> Result<[UInt8], Failure>? {
+        assignment.profile.readsExistingOCR ? companions.withLock { $0[assignment.specification.companion] } : nil
+    }
+}
+
+extension SourceResolver {
+    /// Reads the file of an assignment's `Companion`, if it has one, and leaves it with the image. Blocks.
+    ///
+    /// Fails only if another attempt may read it. Otherwise the page is recognised without it, and says so.
+    func addExistingOCR(to image: ResolvedSource, for assignment: Assignment, cancellation: SourceCancellation)
+        -> Result<ResolvedSource, Failure>
+    {
+        let job: JobSpecification = assignment.specification
+        guard assignment.profile.readsExistingOCR, let companion = Companion(stored: job.companion) else {
+            return .success(image)
+        }
+        let read: Result<[UInt8], Failure> = open(companion, of: assignment, cancellation).flatMap { source in
+            ServedSource(source.file, of: companion.source).next(limit: Companion.fileByteLimit).map { $0 ?? [] }
+        }
+        if case .failure(let failure) = read {
+            if cancellation.isCancelled { return .failure(Self.cancelled) }
+            let isOutage: Bool = [.sourceUnreachable, .sourceUnreadable, .sourceChanged].contains(failure.code)
+            // An origin that has handed its images over will not come back.
+            let mayReturn: Bool =
+                !companion.source.isPath || job.isUpload || job.origin.map { .fetched(from: $0) } == image.way
+            // These count as failed attempts, of which the image must keep some.
+            if isOutage, mayReturn, assignment.failures == 0 {
+                return .failure(Failure(.sourceUnreadable, failure.detail))
+            }
+        }
+        image.companions.withLock { $0[job.companion] = read }
+        return .success(image)
+    }
+
+    private func open(_ companion: Companion, of assignment: Assignment, _ cancellation: SourceCancellation)
+        -> Result<ResolvedSource, Failure>
+    {
+        var (limited, job): (SourceResolver, JobSpecification) = (self, assignment.specification)
+        limited.maximumBytes = Companion.fileByteLimit
+        let ticket = FetchTicket(sequence: 0, cancellation: cancellation)
+        let grant: (Int) -> MemoryGrant? = { originals.grant($0, to: ticket) { _, _ in } }
+        guard companion.source.isPath else {
+            (job.source, job.fingerprint, job.signedURL) = (companion.source, nil, nil)
+            return limited.fetchRemote(job, cancellation: cancellation, grant: grant)
+        }
+        guard job.origin != .remoteCaller else {
+            job.fingerprint = companion.fingerprint
+            let first: JobKey = neighbourhood.firstJob(job)?.key ?? assignment.key
+            return spool?.open(first, job.fingerprint).map { .success(ResolvedSource($0, way: .spooled)) }
+                ?? limited.fetchUpload(assignment.key, job, cancellation: cancellation, grant: grant)
+        }
+        let own = FileSource.openFile(companion.source, maximumBytes: Companion.fileByteLimit)
+        // Another machine may have another file at this path.
+        guard let origin = job.origin, origin != node, (try? own.get())?.differs(from: companion.fingerprint) != false
+        else { return own.map { ResolvedSource($0, way: .local) } }
+        var request = SourceRequest(key: assignment.key, job)
+        request.isForCompanion = true
+        return switch limited.fetch(request, from: origin, cancellation: cancellation, grant: grant) {
+        case .file(let source): .success(source)
+        case .failed(let failure): .failure(failure)
+        case .notHere, .unreachable, .cancelled:
+            .failure(Failure(.sourceUnreachable, "it is on \(neighbourhood.name(origin)), which cannot serve it"))
+        }
+    }
+}
