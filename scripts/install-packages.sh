@@ -96,20 +96,23 @@ prepare_installers() (
     python3 -m venv --clear "$tools"
     [[ $("$tools/bin/pip" config list) == *index* ]] || pip_install "$root/scripts/requirements/installers.txt" "$tools" || true
 )
-pip_install() { "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-compile -r "$1"; } # FILE ENVIRONMENT
-install_pins() { # FILE ENVIRONMENT
+pip_install() { # FILE ENVIRONMENT [OPTION...]
+    "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-compile -r "$1" "${@:3}"
+}
+install_pins() { # FILE ENVIRONMENT [OPTION...]
     local uv=$root/.build/installers/bin/uv
-    if [ -x "$uv" ] && "$uv" pip install --quiet --no-cache --python "$2/bin/python" -r "$1"; then return 0; fi
+    if [ -x "$uv" ] && "$uv" pip install --quiet --no-cache --python "$2/bin/python" -r "$1" "${@:3}"; then return 0; fi
     "$2/bin/python" -m ensurepip >/dev/null && pip_install "$@"
 }
 
-# install_from_pypi NAME installs the versions pinned in scripts/requirements/NAME.txt into the virtual environment .build/NAME.
+# install_from_pypi NAME [OPTION...] installs the versions pinned in scripts/requirements/NAME.txt into the virtual environment
+# .build/NAME.
 install_from_pypi() {
     local pins=$root/scripts/requirements/$1.txt target=$root/.build/$1
     prepare_installers
     if cmp -s "$pins" "$target/requirements.txt"; then return 0; fi
     echo "install-packages: installing $1 from PyPI into $target" >&2
-    if python3 -m venv --clear --without-pip "$target" && install_pins "$pins" "$target"; then
+    if python3 -m venv --clear --without-pip "$target" && install_pins "$pins" "$target" "${@:2}"; then
         cp "$pins" "$target/requirements.txt"
     else
         rm -rf "$target"
@@ -142,7 +145,10 @@ finish() {
     if [ "$option" = --system-only ]; then exit 0; fi
     if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
-    if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
+    if [ "$group" = test ] || [ "$group" = test-system ]; then
+        install_from_pypi test-tools
+        install_from_pypi library-tools --no-deps
+    fi
     if [ "$group" = test-system ]; then
         unpack prometheus promtool "the tests of metrics and alerts will fail"
         unpack nginx nginx "the tests of the reverse proxy will fail"

@@ -1,4 +1,4 @@
-// Writes the document of one source, or a file for each of its tables, from the parts that its jobs have.
+// Writes the document of one source, or a file for each of its tables or pages, from the parts that its jobs have.
 
 import ClusterModel
 internal import Glibc
@@ -15,6 +15,9 @@ package struct DocumentStyle: Codable, Sendable {
     package var omitsRunningHeads: Bool
     /// The folder that tables and Markdown omit from the paths of their sources, as components joined by "/".
     package var base: [UInt8] = []
+    /// `--base-url` and `--image-url` of a download.
+    package var baseURL: String?
+    package var imageURL: String?
 
     package init(hasParagraphs: Bool = false, isForExcel: Bool = false, omitsRunningHeads: Bool = false) {
         self.hasParagraphs = hasParagraphs
@@ -35,11 +38,13 @@ struct DocumentPiece {
     /// Its name in the folder of its `DocumentFile`.
     let file: String
     let digest: StreamDigest
-    /// Nil for the one file of the other kinds.
+    /// The job and the page in its source; nil for a file of the whole document.
+    var position: (job: String, page: Int)?
     var table: TableFile?
-
     /// What stands between the name of its source and the ending of its kind.
-    var nameMark: String { table?.nameMark ?? "" }
+    var nameMark: String = ""
+    /// Its components below the output, if a URL depends on them.
+    var path: [[UInt8]]?
 }
 
 /// The document of the source whose rows are coming, in files of a folder for such.
@@ -50,7 +55,11 @@ final class DocumentFile {
     /// "a document in PATH", for errors.
     private let label: String
     private let style: DocumentStyle
-    private var tables: [DocumentPiece] = []
+    /// The finished files of tables and pages.
+    private var pieces: [DocumentPiece] = []
+    private var register = Register()
+    /// Of a IIIF manifest, its first row and its pages so far.
+    private var manifest: (first: ExportRecord, canvases: [JSONValue])?
     private var markdown: MarkdownDocument
     /// Whether hOCR has the class `ocr_table`, which its head must then declare.
     private var hasTableClass: Bool = false
@@ -79,6 +88,7 @@ final class DocumentFile {
     /// Adds the next job. Throws when its result lacks what the tree is made of.
     func append(_ record: ExportRecord) throws(ExportError) {
         if kind == .markdown { markdown.add(record) }
+        if kind == .iiif { try appendCanvases(record) }
         guard var result = record.result else { return }
         if kind == .markdown {
             if partCount == 0 { try begin() }
@@ -89,7 +99,9 @@ final class DocumentFile {
             if partCount == 0 { try take(pdf) }
             return partCount += 1
         }
-        if kind == .tables { return try appendTables(record, result) }
+        if kind == .tables { try add(register.add(record, source: style.name(of: record.source))) }
+        if kind == .page { try appendPages(record, result) }
+        if [.tables, .page, .iiif].contains(kind) { return partCount += 1 }
         if style.hasParagraphs, kind == .text {
             for index in result.pages.indices {
                 result.pages[index].text = ParagraphText.joined(result.pages[index].content)
@@ -111,22 +123,48 @@ final class DocumentFile {
         partCount += 1
     }
 
-    private func appendTables(_ record: ExportRecord, _ result: JobResult) throws(ExportError) {
-        if partCount == 0 { tables = [] }
-        partCount += 1
-        for (index, page) in result.pages.enumerated() {
-            let number: Int = (record.page ?? 1) + index
-            for (position, table) in page.tables.enumerated() {
-                let file = TableFile(
-                    job: record.job, page: number, documentPage: (record.joined?.offset ?? 0) + number,
-                    number: position + 1, rowCount: table.count, columnCount: table[0].count)
-                let name: String = "table-\(tables.count)"
-                try create(name)
-                defer { close() }
-                try write(file.bytes(of: table, source: style.name(of: record.source), isForExcel: style.isForExcel))
-                tables.append(DocumentPiece(file: name, digest: digest, table: file))
+    private func add(_ tables: [Register.Table]) throws(ExportError) {
+        for (file, source, rows) in tables {
+            try add(file.bytes(of: rows, source: source, isForExcel: style.isForExcel)) {
+                ($0.position, $0.table, $0.nameMark) = ((file.job, file.page), file, file.nameMark)
             }
         }
+    }
+
+    private func appendPages(_ record: ExportRecord, _ result: JobResult) throws(ExportError) {
+        try kind.requireModels(of: record)
+        let isAlone: Bool = record.joined == nil && result.filePageCount ?? result.pages.count == 1
+        for number in IIIFCanvas.pages(of: record) {
+            guard let page = record.storedPage(number) else { continue }
+            try add(kind.file(of: page, in: record)) {
+                $0.position = (record.job, number)
+                $0.nameMark = isAlone ? "" : TreeName.mark(ofPage: (record.joined?.offset ?? 0) + number)
+            }
+        }
+    }
+
+    private func appendCanvases(_ record: ExportRecord) throws(ExportError) {
+        try kind.requireModels(of: record)
+        guard let site = record.site else {
+            throw ExportError("a IIIF manifest consists of several files", hint: "export it to a folder or an archive")
+        }
+        let first: ExportRecord = manifest?.first ?? record.withoutBodies
+        if manifest == nil { manifest = (first, []) }
+        for number in IIIFCanvas.pages(of: record) {
+            let (json, files) = site.files(of: IIIFCanvas(record, page: number), first: first)
+            manifest?.canvases.append(json)
+            for (path, bytes) in files { try add(bytes) { ($0.position, $0.path) = ((record.job, number), path) } }
+        }
+    }
+
+    /// Writes one of several files.
+    private func add(_ bytes: [UInt8], describe: (inout DocumentPiece) -> Void) throws(ExportError) {
+        let name: String = "piece-\(pieces.count)"
+        try create(name)
+        defer { close() }
+        try write(bytes)
+        pieces.append(DocumentPiece(file: name, digest: digest))
+        describe(&pieces[pieces.count - 1])
     }
 
     private func take(_ pdf: AssembledPDF) throws(ExportError) {
@@ -161,7 +199,11 @@ final class DocumentFile {
     func end() throws(ExportError) -> [DocumentPiece] {
         defer { drop() }
         guard isOpen else { return [] }
-        if kind == .tables { return tables }
+        try add(register.finish())
+        if let (first, canvases) = manifest, let (path, bytes) = first.site?.manifest(of: first, canvases: canvases) {
+            try add(bytes) { $0.path = path }
+        }
+        if [.tables, .page, .iiif].contains(kind) { return pieces }
         markdown.finish()
         try write(markdown.take() + kind.gap(of: pageCount + 1 - nextPage) + kind.foot)
         return [DocumentPiece(file: hasTableClass ? try declareTables() : Self.name, digest: digest)]
@@ -189,7 +231,7 @@ final class DocumentFile {
     /// Forgets what was begun.
     func drop() {
         close()
-        partCount = 0
+        (partCount, pieces, register, manifest) = (0, [], Register(), nil)
         markdown = MarkdownDocument(omitsRunningHeads: style.omitsRunningHeads)
     }
 

@@ -65,6 +65,7 @@ package final class ExportRun {
             let style = DocumentStyle(
                 hasParagraphs: plan.hasParagraphs, isForExcel: plan.isForExcel,
                 omitsRunningHeads: plan.omitsRunningHeads)
+            if plan.isOneTable { return TableStream(style: style, to: try stream()) }
             if plan.isPacked {
                 return try TarWriter(
                     try stream(), kind: kind, style: style, isBare: plan.stripsExtension)
@@ -116,7 +117,7 @@ package final class ExportRun {
         // A database is not written from start to end.
         if plan.format == .sqlite, let path = scratch?.database { try copy(path) }
         // A tree has both inside.
-        if plan.format.tree != nil, plan.path != nil, !plan.isPacked {
+        if plan.isFolder, plan.path != nil {
             failures.abandon()
         } else {
             if plan.path != nil || plan.failuresPath != nil { try failures.finish() } else { failures.abandon() }

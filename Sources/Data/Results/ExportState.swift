@@ -24,6 +24,8 @@ package struct ExportPlan: Sendable {
     package var stripsExtension = false
     /// A tree as one tar.
     package var isPacked = false
+    /// All tables as one CSV file.
+    package var isOneTable: Bool = false
     /// Where manifest and failures go of an export without a path; nil: nowhere.
     package var manifestPath: [UInt8]?
     package var failuresPath: [UInt8]?
@@ -42,6 +44,9 @@ package struct ExportPlan: Sendable {
         self.format = format
         self.path = path.map(TreeWriter.withoutSlash)
     }
+
+    /// Whether it writes a folder.
+    package var isFolder: Bool { format.tree != nil && !isPacked && !isOneTable }
 
     /// The last component of the path.
     package var name: [UInt8]? {

@@ -211,7 +211,7 @@ enum ManifestText {
         }
         list.append(
             file(
-                plan.name == nil || plan.format.tree != nil
+                plan.name == nil || plan.format.tree != nil && !plan.isOneTable
                     ? .text(TreeName.failures)
                     : .text(TreeIndex.text((plan.name ?? []) + Array(".failures.jsonl".utf8))), failures))
         members += tally.members + [("files", .array(list))]

@@ -65,7 +65,7 @@ package struct ExportTrailer {
 
 /// The formats of `node export`.
 package enum ExportFormat: String, CaseIterable, Sendable {
-    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown
+    case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown, page, iiif
 
     /// Also takes "txt" and "md".
     package init?(typed name: String) { self.init(rawValue: TreeKind(typed: name)?.rawValue ?? name) }
@@ -93,7 +93,7 @@ package enum ExportFormat: String, CaseIterable, Sendable {
         case .csv: CSVFormat(isForExcel: isForExcel)
         case .opensearch: BulkFormat(index: index ?? BulkFormat.indexName(facts.batch))
         case .dolma: DolmaFormat(added: facts.created)
-        case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .sqlite: nil
+        case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .page, .iiif, .sqlite: nil
         }
     }
 }

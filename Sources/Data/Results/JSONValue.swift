@@ -92,3 +92,48 @@ package enum JSONValue: Sendable {
         }
     }
 }
+
+extension JSONValue: Decodable {
+    /// Reads any JSON document. The members of objects are sorted by name.
+    package init(from decoder: any Decoder) throws {
+        let value: any SingleValueDecodingContainer = try decoder.singleValueContainer()
+        if value.decodeNil() {
+            self = .null
+        } else if let text = try? value.decode(String.self) {
+            self = .text(text)
+        } else if let flag = try? value.decode(Bool.self) {
+            self = .bool(flag)
+        } else if let number = try? value.decode(Int64.self) {
+            self = .integer(number)
+        } else if let number = try? value.decode(Double.self) {
+            self = .double(number)
+        } else if (try? decoder.unkeyedContainer()) != nil {
+            self = .array(try value.decode([JSONValue].self))
+        } else {
+            self = .object(
+                try value.decode([String: JSONValue].self).sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
+        }
+    }
+
+    /// A scalar, or a list of scalars, as `Profile.options` writes it.
+    package var plainText: String {
+        switch self {
+        case .text(let text): text
+        case .array(let items): items.map(\.plainText).joined(separator: ",")
+        default: line
+        }
+    }
+
+    /// A member of an object.
+    package subscript(name: String) -> JSONValue? {
+        guard case .object(let members) = self else { return nil }
+        return members.first { $0.0 == name }?.1
+    }
+
+    /// The document as a file, which ends in a line feed.
+    package var bytes: [UInt8] {
+        var output: [UInt8] = []
+        write(to: &output)
+        return output + [0x0A]
+    }
+}

@@ -34,13 +34,17 @@ package struct OutputName: Sendable {
         let inner: ExportFormat? = named.dropFirst().first.flatMap(ExportFormat.init(rawValue:))
         let isJSONLines: Bool = named.first.flatMap { Self.aliases[$0] ?? ExportFormat(rawValue: $0) } == .jsonl
         // The dashboard's downloads have such names: `letters.pages.jsonl`.
-        formatExtension = isJSONLines && [.pages, .dolma, .opensearch].contains(inner) ? inner?.rawValue : named.first
+        let isInner: Bool =
+            isJSONLines && [.pages, .dolma, .opensearch, .iiif].contains(inner)
+            || named.first == "xml" && inner == .page
+        formatExtension = isInner ? inner?.rawValue : named.first
         self.isFolder = isFolder || path.hasSuffix("/") || endings.contains("tar")
     }
 
     /// The format of a `run` to a file with this name. Unlike in an export, plain `.jsonl` and `.csv` are words and tables.
     package var fileFormat: ExportFormat? {
         guard let lastExtension, !Self.foreignPackings.contains(lastExtension) else { return nil }
+        if namedFormat == .page || namedFormat == .iiif { return namedFormat }
         if let kind = Self.kinds[lastExtension], ![.pages, .dolma, .opensearch].contains(namedFormat) {
             return ExportFormat(rawValue: kind.rawValue)
         }
@@ -75,7 +79,7 @@ package struct OutputName: Sendable {
 
     /// Says how an export will differ from what its name promises; nil if it will not.
     package func warning(about plan: ExportPlan) -> String? {
-        let makesFolder: Bool = plan.format.tree != nil && !plan.isPacked
+        let makesFolder: Bool = plan.isFolder
         let shape: String = makesFolder ? "a folder" : plan.isPacked ? "a tar archive" : "a single file"
         let outcome: String = "the output will be \(shape) in the format \(plan.format.rawValue)"
         if let lastExtension, Self.foreignPackings.contains(lastExtension) {

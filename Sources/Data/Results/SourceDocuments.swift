@@ -108,21 +108,27 @@ package final class DocumentStream {
     private let kind: TreeKind
     private let output: any ByteOutput
     private let style: DocumentStyle
-    /// Of the table that was written last.
-    private var columnCount: Int?
+    /// Takes the rows instead of `documents`, because a register continues from source to source.
+    private let tables: TableStream?
     /// Of Markdown, the first row of the current source, and whether a row of another has come.
     private var opening: ExportRecord?
     private var hasSeveralSources: Bool = false
     private var hasSourceLine: Bool = false
+    private var documentCount: UInt64 = 0
+
     /// Documents or tables that were written.
-    package private(set) var count: UInt64 = 0
+    package var count: UInt64 { tables?.count ?? documentCount }
 
     /// - Parameter acceptsUnfinished: whether a file that lacks parts, or has pending ones, is written too.
     package init(
         _ kind: TreeKind, style: DocumentStyle = DocumentStyle(), acceptsUnfinished: Bool = false,
         to output: any ByteOutput
     ) throws(ExportError) {
+        guard kind != .iiif else {
+            throw ExportError("a IIIF manifest consists of several files", hint: "specify a folder: --to DIR")
+        }
         self.output = output
+        tables = kind == .tables ? TableStream(style: style, acceptsUnfinished: acceptsUnfinished, to: output) : nil
         scratch = try ScratchFolder()
         let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard work >= 0 else { throw .system("\(SourceReference(bytes: scratch.path).text) cannot be written") }
@@ -135,6 +141,7 @@ package final class DocumentStream {
 
     /// Takes the next row of the batch.
     package func write(_ record: ExportRecord) throws(ExportError) {
+        if let tables { return try tables.write(record) }
         if kind == .markdown, opening?.document != record.document {
             hasSeveralSources = opening != nil
             try endSource()
@@ -159,33 +166,29 @@ package final class DocumentStream {
     /// Writes what is left, after the last row. Without any document, an existing file is not replaced.
     package func finish() throws(ExportError) {
         try endSource()
+        try tables?.end()
         if count > 0 { try output.finish() } else { output.abandon() }
     }
 
     private func copy(_ finished: SourceDocuments.Finished) throws(ExportError) {
+        guard finished.pieces.count <= 1 else {
+            throw ExportError(
+                "a PAGE file holds one page, but \(style.name(of: finished.source).fileName) has \(finished.pieces.count)",
+                hint: "specify a folder: --to DIR")
+        }
         for piece in finished.pieces {
-            var skipped: Int = count > 0 ? try separate(piece) : 0
-            count += 1
-            columnCount = piece.table?.columnCount
+            if count > 0 { try separate() }
+            documentCount += 1
             let file = piece.file.withCString { openat(finished.folder, $0, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) }
             guard file >= 0 else { throw .system("a document cannot be read") }
             defer { close(file) }
-            try FileDescriptor.readPieces(of: file, "a document") { bytes throws(ExportError) in
-                try output.write(skipped == 0 ? bytes : Array(bytes.dropFirst(skipped)))
-                skipped = max(0, skipped - bytes.count)
+            try FileDescriptor.readPieces(of: file, "a document") { bytes throws(ExportError) in try output.write(bytes)
             }
         }
     }
 
-    /// Writes what stands between a file and the one before it. Returns how many of its first bytes are left out.
-    private func separate(_ piece: DocumentPiece) throws(ExportError) -> Int {
-        if let table = piece.table {
-            // Tables of one width share a header, so that a register of many pages is one valid CSV file.
-            let markCount: Int = style.isForExcel ? CSVText.byteOrderMark.count : 0
-            if table.columnCount == columnCount { return markCount + table.head.count }
-            try output.write(CSVText.row([]))
-            return markCount
-        }
+    /// Writes what stands between a file and the one before it.
+    private func separate() throws(ExportError) {
         guard kind.isConcatenable else {
             try output.synchronise()
             throw ExportError(
@@ -194,6 +197,5 @@ package final class DocumentStream {
             )
         }
         try output.write(kind.separator)
-        return 0
     }
 }

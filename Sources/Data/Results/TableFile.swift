@@ -14,13 +14,10 @@ struct TableFile: Sendable {
     /// On its page, from 1.
     let number: Int
     let rowCount: Int
-    let columnCount: Int
+    var columnCount: Int
 
     /// What tells its name from those of the document's other tables: ".p0003.t1".
-    var nameMark: String {
-        let digits = String(documentPage)
-        return ".p" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits + ".t\(number)"
-    }
+    var nameMark: String { TreeName.mark(ofPage: documentPage) + ".t\(number)" }
 
     /// The header row.
     var head: [UInt8] {

@@ -58,6 +58,7 @@ final class TarWriter: ExportWriter {
     }
 
     private func path(of piece: DocumentPiece, _ first: ExportRecord) -> [[UInt8]] {
+        if let path = piece.path { return path }
         let name: SourceReference = first.document.asUploaded
         let path = TreeName.path(of: name, kind, piece: piece.nameMark, isBare: isBare, job: first.job)
         guard isBare || name.bytes.starts(with: "/uploads/".utf8) else { return path }

@@ -36,16 +36,16 @@ final class TreeIndex {
         return holds
     }
 
-    /// Adds the jobs of one source: an entry for each, or for each of its tables.
+    /// Adds the jobs of one source: an entry for each, or for each of its files.
     ///
     /// - Parameter files: those of the source's document, with the components of their paths below the tree.
     func add(_ records: [ExportRecord], files: [(piece: DocumentPiece, path: [[UInt8]])]) throws(ExportError) {
-        let byJob = Dictionary(grouping: files) { $0.piece.table?.job }
+        let byJob = Dictionary(grouping: files) { $0.piece.position?.job }
         var entries: [UInt8] = []
         for record in records {
-            let own = record.result == nil ? nil : byJob[record.job] ?? byJob[nil]
-            if own == nil { entries += Self.entry(record, nil, []) }
-            for (piece, path) in own ?? [] { entries += Self.entry(record, piece, path) }
+            let own = record.result == nil ? [] : byJob[nil, default: []] + byJob[record.job, default: []]
+            if own.isEmpty { entries += Self.entry(record, nil, []) }
+            for (piece, path) in own { entries += Self.entry(record, piece, path) }
         }
         try OutputFile.writeAll(entries, to: descriptor, name: path)
         byteCount += entries.count
@@ -55,7 +55,7 @@ final class TreeIndex {
         var members = record.columns.filter {
             ["job", "source", "batch", "outcome", "language", "reason"].contains($0.0)
         }
-        if let page = piece?.table?.page ?? record.page { members.append(("page", JSONValue(page))) }
+        if let page = piece?.position?.page ?? record.page { members.append(("page", JSONValue(page))) }
         if let table = piece?.table {
             members += [
                 ("table", JSONValue(table.number)), ("rows", JSONValue(table.rowCount)),

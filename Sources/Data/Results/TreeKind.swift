@@ -2,10 +2,11 @@
 
 import ClusterModel
 import PageFormats
+import PageModel
 
 /// What stands in the files of a tree.
 package enum TreeKind: String, CaseIterable, Sendable {
-    case text, hocr, alto, tsv, words, pdf, tables, markdown
+    case text, hocr, alto, tsv, words, pdf, tables, markdown, page, iiif
 
     /// Also takes "txt" and "md".
     package init?(typed name: String) { self.init(rawValue: ["txt": "text", "md": "markdown"][name] ?? name) }
@@ -19,7 +20,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
     /// What a result without page models must have for it.
     package var output: Profile.Output {
         switch self {
-        case .text, .tables, .markdown: .text
+        case .text, .tables, .markdown, .page, .iiif: .text
         case .hocr: .hocr
         case .alto: .alto
         case .tsv: .tsv
@@ -42,12 +43,23 @@ package enum TreeKind: String, CaseIterable, Sendable {
         case .pdf: ".pdf"
         case .tables: ".csv"
         case .markdown: ".md"
+        case .page: ".page.xml"
+        case .iiif: ".iiif.json"
         }
     }
 
     /// Whether a result has what this is made of.
     package func isAvailable(in result: JobResult) -> Bool {
-        output == .text || result.hasModels || [output, preferredOutput].contains { result.output($0) != nil }
+        if self == .page || self == .iiif { return result.hasModels }
+        return output == .text || result.hasModels || [output, preferredOutput].contains { result.output($0) != nil }
+    }
+
+    /// Throws for a result of a release up to 0.4.
+    func requireModels(of record: ExportRecord) throws(ExportError) {
+        guard record.result?.hasModels == false else { return }
+        throw ExportError(
+            "\(record.source.text) was recognised by a release up to 0.4, which stored too little for \(rawValue)",
+            hint: "submit it to a new batch")
     }
 
     /// The part of one job; nil where its result lacks it.
@@ -58,6 +70,10 @@ package enum TreeKind: String, CaseIterable, Sendable {
             separator: "'", omittingEmptySubsequences: false
         )
         .joined(separator: "&#39;")
+        if self == .alto, result.hasModels {
+            let pages: [StoredPage] = result.pages.compactMap { $0.stored(language: record.language, offset: offset) }
+            if pages.count == result.pages.count { return pages.flatMap { PageFormat.alto.written($0) } }
+        }
         if let format = PageFormat(rawValue: rawValue),
             let bytes = result.written(as: format, offset: offset, image: image)
         {
@@ -70,6 +86,14 @@ package enum TreeKind: String, CaseIterable, Sendable {
         return self == .hocr ? Self.naming(image, in: bytes) : bytes
     }
 
+    /// A whole file of ALTO or PAGE for one page of a job.
+    func file(of page: StoredPage, in given: ExportRecord) -> [UInt8] {
+        var record: ExportRecord = given
+        record.joined = nil
+        guard let result = record.result, let format = PageFormat(rawValue: rawValue) else { return [] }
+        return head(record, result) + format.written(page, image: XMLText.escape(record.source.fileName)) + foot
+    }
+
     /// Pages with higher numbers, also in their ids. What a page says cannot look like a mark: its quotes are entities.
     private func renumbered(_ pages: [UInt8], by offset: Int) -> [UInt8] {
         let marks: [[UInt8]] =
@@ -78,7 +102,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
             case .alto: [" ID=\"", " PHYSICAL_IMG_NR=\""].map { Array($0.utf8) }
             // The second column.
             case .tsv: (1...5).map { Array("\n\($0)\t".utf8) }
-            case .text, .words, .pdf, .tables, .markdown: []
+            case .text, .words, .pdf, .tables, .markdown, .page, .iiif: []
             }
         let digits: ClosedRange<UInt8> = UInt8(ascii: "0")...UInt8(ascii: "9")
         var (bytes, rest) = ([UInt8](), ([0x0A] + pages)[...])
@@ -130,7 +154,22 @@ package enum TreeKind: String, CaseIterable, Sendable {
     func head(_ record: ExportRecord, _ result: JobResult) -> [UInt8] {
         let source = XMLText.escape(record.document.fileName)
         switch self {
-        case .text, .words, .pdf, .tables, .markdown: return []
+        case .text, .words, .pdf, .tables, .markdown, .iiif: return []
+        case .page:
+            // The schema requires dates. A result has none, and a repeated export must write the same bytes.
+            let namespace: String = "http://schema.primaresearch.org/PAGE/gts/pagecontent/2019-07-15"
+            return Array(
+                """
+                <?xml version="1.0" encoding="UTF-8"?>
+                <PcGts xmlns="\(namespace)" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" \
+                xsi:schemaLocation="\(namespace) \(namespace)/pagecontent.xsd">
+                 <Metadata>
+                  <Creator>\(XMLText.escape(([result.engine] + result.otherEngines).joined(separator: "; ")))</Creator>
+                  <Created>1970-01-01T00:00:00Z</Created>
+                  <LastChange>1970-01-01T00:00:00Z</LastChange>
+                 </Metadata>
+
+                """.utf8)
         case .tsv:
             return Array(
                 ("level\tpage_num\tblock_num\tpar_num\tline_num\tword_num\tleft\ttop\twidth\theight\tconf\ttext\n").utf8
@@ -154,6 +193,10 @@ package enum TreeKind: String, CaseIterable, Sendable {
                 """.utf8)
         case .alto:
             let words = result.engine.split(separator: " ", maxSplits: 1).map(String.init)
+            let others: [String] = result.otherEngines.enumerated().map { index, name in
+                "\n  <Processing ID=\"OCR_\(index + 1)\"><processingSoftware><softwareName>\(XMLText.escape(name))"
+                    + "</softwareName></processingSoftware></Processing>"
+            }
             return Array(
                 """
                 <?xml version="1.0" encoding="UTF-8"?>
@@ -173,7 +216,7 @@ package enum TreeKind: String, CaseIterable, Sendable {
                     <softwareName>\(XMLText.escape(words.first ?? ""))</softwareName>
                     <softwareVersion>\(XMLText.escape(words.count > 1 ? words[1] : ""))</softwareVersion>
                    </processingSoftware>
-                  </Processing>
+                  </Processing>\(others.joined())
                  </Description>
                  <Layout>
 
@@ -183,10 +226,50 @@ package enum TreeKind: String, CaseIterable, Sendable {
 
     var foot: [UInt8] {
         switch self {
-        case .text, .tsv, .words, .pdf, .tables, .markdown: []
+        case .text, .tsv, .words, .pdf, .tables, .markdown, .iiif: []
+        case .page: Array("</PcGts>\n".utf8)
         case .hocr: Array(" </body>\n</html>\n".utf8)
         case .alto: Array(" </Layout>\n</alto>\n".utf8)
         }
+    }
+}
+
+extension JobResult {
+    /// The fallback engines whose text it has.
+    fileprivate var otherEngines: [String] {
+        Set(pages.flatMap(\.notes.readings).filter(\.isKept).map(\.reader)).sorted()
+    }
+}
+
+extension PageResult {
+    /// Its model, in which what was recognised has a language even where the layout has rebuilt it, as in a table.
+    ///
+    /// - Parameters:
+    ///   - language: that of its job.
+    ///   - offset: is added to its number.
+    fileprivate func stored(language: String, offset: Int = 0) -> StoredPage? {
+        guard var stored else { return nil }
+        stored.page.number += offset
+        let main: String? = (findings?.language ?? language).split(separator: "+").first.map(String.init)
+        for index in stored.page.regions.indices {
+            stored.page.regions[index].paragraphs = stored.page.regions[index].paragraphs.map { given in
+                var paragraph: Paragraph = given
+                let isRecognised: Bool = given.lines.contains {
+                    $0.words.contains { [.tesseract, .lineModel, .handwriting].contains($0.source) }
+                }
+                if isRecognised { paragraph.language = given.language ?? main }
+                return paragraph
+            }
+        }
+        return stored
+    }
+}
+
+extension ExportRecord {
+    /// One of its pages, by its number in the file; nil if that was not read.
+    func storedPage(_ number: Int) -> StoredPage? {
+        guard let own = result?.pages.dropFirst(number - (page ?? 1)).first, !own.notes.isUnread else { return nil }
+        return own.stored(language: language)
     }
 }
 

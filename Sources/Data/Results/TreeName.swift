@@ -33,6 +33,11 @@ enum TreeName {
         return shortened(Array(name[..<(dot ?? name.endIndex)]), reserving: ending.count) + ending
     }
 
+    /// What tells the files of a document's pages apart: ".p0003".
+    static func mark(ofPage number: Int) -> String {
+        ".p" + String(repeating: "0", count: max(0, 4 - String(number).count)) + String(number)
+    }
+
     /// A folder is called as it is. One that ends like a document could meet a file of that name, and some names are those
     /// of the export's own files: it gets a "~".
     static func folder(_ name: [UInt8], _ kind: TreeKind) -> [UInt8] {
@@ -103,10 +108,11 @@ extension SourceReference {
         return SourceReference(path: String(match.1 + match.2))
     }
 
-    /// What a document calls its image. Documents are passed on, so a local file goes without its folders.
-    var fileName: String {
-        isPath ? SourceReference(bytes: TreeName.components(of: asUploaded).last ?? []).text : text
-    }
+    /// What a document calls its image. Documents are passed on, so a file or an object goes without its folders.
+    var fileName: String { isOnWeb ? text : lastName }
+
+    /// The last component of its path.
+    var lastName: String { SourceReference(bytes: TreeName.components(of: asUploaded).last ?? []).text }
 
     /// The path of this source's PDF below a folder, by its whole name.
     package func pdfPath(job: String) -> [[UInt8]] { TreeName.path(of: self, .pdf, job: job) }

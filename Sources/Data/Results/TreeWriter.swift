@@ -122,7 +122,7 @@ final class TreeWriter: ExportWriter {
 
     func write(_ record: ExportRecord) throws(ExportError) {
         if let last = rows.last, last.document != record.document { try endSource() }
-        let folder = Array(TreeName.components(of: record.document).dropLast())
+        let folder: [[UInt8]] = kind == .iiif ? [] : TreeName.components(of: record.document).dropLast()
         if !record.isRejected { common = common.map { TreeName.commonPrefix($0, folder) } ?? folder }
         try document.append(record)
         if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
@@ -134,7 +134,7 @@ final class TreeWriter: ExportWriter {
         defer { rows = [] }
         let pieces: [DocumentPiece] = try document.end()
         guard !pieces.isEmpty else { return try index.add(rows, files: []) }
-        let parts = TreeName.components(of: first.document.asUploaded)
+        let parts: [[UInt8]] = pieces[0].path ?? TreeName.components(of: first.document.asUploaded)
         let placed = try open(Array(parts.dropLast()))
         let named = try pieces.map { piece throws(ExportError) in
             (piece: piece, name: try freeName(parts.last ?? [], piece, for: first, in: placed.descriptor))
@@ -154,6 +154,7 @@ final class TreeWriter: ExportWriter {
     private func freeName(
         _ name: [UInt8], _ piece: DocumentPiece, for record: ExportRecord, in folder: CInt
     ) throws(ExportError) -> [UInt8] {
+        if let name = piece.path?.last { return name }
         let candidates = [
             nil, String(record.job.prefix(16)), record.job,
         ].map { TreeName.file(name, kind, piece: piece.nameMark, isBare: isBare, distinguishedBy: $0) }
@@ -168,7 +169,7 @@ final class TreeWriter: ExportWriter {
 
     /// The folder for a source's folder, made where it is missing.
     private func open(_ wanted: [[UInt8]]) throws(ExportError) -> (components: [[UInt8]], descriptor: CInt) {
-        let components = wanted.map { TreeName.folder($0, kind) }
+        let components: [[UInt8]] = kind == .iiif ? wanted : wanted.map { TreeName.folder($0, kind) }
         if let cached, cached.components == components { return cached }
         if let cached { close(cached.descriptor) }
         cached = nil

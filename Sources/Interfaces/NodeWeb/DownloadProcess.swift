@@ -156,6 +156,8 @@ package final class DownloadProcess: Sendable {
             plan.requiresTables = format == .tables
             var export = ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial)
             export.documents.omitsRunningHeads = request.style.omitsRunningHeads
+            (export.documents.baseURL, export.documents.imageURL) = (request.style.baseURL, request.style.imageURL)
+            try export.documents.checkURLs()
             export.requiresPDFs = !request.isPartial
             _ = try await context.export(export, stream: try OutputFile(path: nil))
             return 0

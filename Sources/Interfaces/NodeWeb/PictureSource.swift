@@ -18,6 +18,8 @@ struct PictureSource: Sendable {
     private static let thumbnailSidePixels: Int = 240
     /// Workers scale a picture to the size that is configured for the reader in its profile. This one only has a size.
     private static let thumbnailReader: String = "thumbnail"
+    /// The same for the image of a IIIF canvas, on which small print can be read.
+    private static let canvasReader: (name: String, sidePixels: Int) = ("canvas", 3_600)
     private static let memoryAge: Duration = .seconds(600)
 
     private let workers: VerifyWorkers
@@ -27,13 +29,17 @@ struct PictureSource: Sendable {
     private let thumbnails = AnswerCache<Picture>(lasting: memoryAge, capacity: 500)
     /// Up to a megabyte each.
     private let readings = AnswerCache<PageWords>(lasting: memoryAge, capacity: 20)
+    /// A few megabytes each. A viewer asks for the size of an image, and then for the image.
+    private let canvases = AnswerCache<Picture>(lasting: memoryAge, capacity: 8)
     private let host: HostNode
 
     init(_ host: HostNode) {
         self.host = host
         recognisers = host.makeWorkers(host.options.workers, for: .texts)
         var scaling: WorkerPoolConfiguration = host.options.workers
-        scaling.pictureSidePixels = [Self.thumbnailReader: Self.thumbnailSidePixels]
+        scaling.pictureSidePixels = [
+            Self.thumbnailReader: Self.thumbnailSidePixels, Self.canvasReader.name: Self.canvasReader.sidePixels,
+        ]
         workers = host.makeWorkers(scaling, for: .pictures)
     }
 
@@ -55,6 +61,13 @@ struct PictureSource: Sendable {
             throw OperationError("the worker produced no image", kind: .unavailable)
         }
         return Picture(format: format, bytes: bytes)
+    }
+
+    /// The same, rotated as its file asks for, and without the file's metadata.
+    func canvas(of job: JobDetail, page: Int) async throws -> Picture {
+        try await Self.remembered(in: canvases, job, page: page) {
+            try await picture(of: job, page: page, profile: Profile(reader: Self.canvasReader.name))
+        }
     }
 
     /// The same, small.

@@ -25,7 +25,7 @@ package struct StoredPage: Hashable, Sendable {
 
 /// The raw values are the names of the outputs.
 package enum PageFormat: String, CaseIterable, Sendable {
-    case hocr, alto, tsv, words
+    case hocr, alto, tsv, words, page
     case pdfLayer = "pdf-layer"
 
     /// The part of a file that belongs to one page.
@@ -36,6 +36,7 @@ package enum PageFormat: String, CaseIterable, Sendable {
         return switch self {
         case .hocr: HOCRWriter.page(page, in: placement, image: image ?? "unknown").bytes
         case .alto: ALTOWriter.page(page, in: placement).bytes
+        case .page: PAGEWriter.page(page, in: stored.geometry.file, image: image ?? "unknown").bytes
         case .tsv: TSVWriter.page(page, in: placement).bytes
         case .words: WordsWriter.page(page, in: placement).bytes
         case .pdfLayer: stored.textLayer.line.bytes
@@ -62,7 +63,17 @@ extension Double {
     var normalisedDegrees: Double { self - 360 * (self / 360).rounded(.down) }
 }
 
+extension Paragraph {
+    /// Its language as a tag of BCP 47.
+    package var languageTag: String? { language.flatMap(LanguageNames.tag) }
+}
+
 extension Line {
+    /// Its words without direction marks, and with at most one space between them.
+    package var unmarkedText: String {
+        words.reduce(into: "") { $0 += ($0.isEmpty || $1.spacesBefore == 0 ? "" : " ") + $1.unmarkedText }
+    }
+
     /// By how much its letters are rotated counterclockwise.
     var degrees: Int { (4 - quarterTurns) % 4 * 90 }
 }

@@ -4,14 +4,15 @@
 package struct Download: Sendable {
     /// Those of `node export` (docs/guides/export.md#formats).
     package enum Format: String, CaseIterable, Hashable, Sendable {
-        case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown
+        case jsonl, csv, text, hocr, alto, tsv, words, pdf, tables, sqlite, opensearch, dolma, pages, markdown, page,
+            iiif
 
         /// How its file is called behind the name of the batch.
         var ending: String {
             switch self {
             case .jsonl, .csv, .sqlite: ".\(rawValue)"
             case .opensearch, .dolma, .pages: ".\(rawValue).jsonl"
-            case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown: ".\(rawValue).tar"
+            case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .page, .iiif: ".\(rawValue).tar"
             }
         }
 
@@ -23,7 +24,7 @@ package struct Download: Sendable {
             case .jsonl, .opensearch, .dolma, .pages: "application/jsonl"
             case .csv: "text/csv; charset=utf-8"
             case .sqlite: "application/vnd.sqlite3"
-            case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown: "application/x-tar"
+            case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .page, .iiif: "application/x-tar"
             }
         }
     }

@@ -206,25 +206,8 @@ package struct Call: Sendable {
 }
 
 extension JSONValue {
-    /// A scalar, or a list of scalars, as `Profile.options` writes it.
-    package var plainText: String {
-        switch self {
-        case .text(let text): text
-        case .array(let items): items.map(\.plainText).joined(separator: ",")
-        default: line
-        }
-    }
-
-    /// A member of an object.
-    package subscript(name: String) -> JSONValue? {
-        guard case .object(let members) = self else { return nil }
-        return members.first { $0.0 == name }?.1
-    }
-
     package func response(_ status: HTTPResponse.Status = .ok) -> Response {
-        var bytes: [UInt8] = []
-        write(to: &bytes)
-        return Response(bytes + [0x0A], type: "application/json", status: status)
+        Response(bytes, type: "application/json", status: status)
     }
 }
 

@@ -114,7 +114,7 @@ package indirect enum Schema: Sendable {
     }
 }
 
-extension JSONValue: Decodable {
+extension JSONValue {
     private var memberCount: Int {
         switch self {
         case .object(let members): members.reduce(members.count) { $0 + $1.1.memberCount }
@@ -132,26 +132,5 @@ extension JSONValue: Decodable {
             return byte == UInt8(ascii: ":") && !isQuoted
         }
         return colonCount <= memberCount
-    }
-
-    /// Reads any JSON document. The members of objects are sorted by name.
-    package init(from decoder: any Decoder) throws {
-        let value: any SingleValueDecodingContainer = try decoder.singleValueContainer()
-        if value.decodeNil() {
-            self = .null
-        } else if let text = try? value.decode(String.self) {
-            self = .text(text)
-        } else if let flag = try? value.decode(Bool.self) {
-            self = .bool(flag)
-        } else if let number = try? value.decode(Int64.self) {
-            self = .integer(number)
-        } else if let number = try? value.decode(Double.self) {
-            self = .double(number)
-        } else if (try? decoder.unkeyedContainer()) != nil {
-            self = .array(try value.decode([JSONValue].self))
-        } else {
-            self = .object(
-                try value.decode([String: JSONValue].self).sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
-        }
     }
 }

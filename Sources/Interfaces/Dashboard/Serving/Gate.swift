@@ -27,6 +27,8 @@ struct Gate: RouterMiddleware {
 
     private static let cookieSeconds = 90 * 86_400
     private static let formByteCount = 1_024
+    /// IIIF viewers are pages of other sites.
+    private static let viewerPaths: String = "/v1/iiif/"
     private static let stylePath = "/assets/style.css"
     /// Ends the address of a page to which the node itself has sent a browser (`form`). The page takes it away (main.js).
     private static let secondVisit = "visit=2"
@@ -50,7 +52,19 @@ struct Gate: RouterMiddleware {
         ] {
             Self.set(name, value, in: &response)
         }
+        if Self.isFromViewer(request) {
+            // Without `Access-Control-Allow-Credentials`, because only a bearer token counts.
+            response.headers[.accessControlAllowOrigin] = "*"
+            response.headers[.accessControlAllowHeaders] = "Authorization, Content-Type, Accept"
+            Self.set("Cross-Origin-Resource-Policy", "cross-origin", in: &response)
+        }
         return request.method == .head ? response.createHeadResponse() : response
+    }
+
+    /// Whether a page of another origin asks for a IIIF resource. Browsers send no `Origin` with a page's own GET.
+    private static func isFromViewer(_ request: Request) -> Bool {
+        request.uri.path.hasPrefix(viewerPaths) && [.get, .options].contains(request.method)
+            && (request.headers[.origin] != nil || isFromElsewhere(request))
     }
 
     private static func set(_ name: String, _ value: String, in response: inout Response) {
@@ -101,8 +115,16 @@ struct Gate: RouterMiddleware {
         return form(for: request, isWrong: (linked ?? visit.token) != nil)
     }
 
-    private func answerProgram(_ request: Request, isChange: Bool, over connection: any Channel) async -> Response {
+    private func answerProgram(_ given: Request, isChange: Bool, over connection: any Channel) async -> Response {
+        var head: HTTPRequest = given.head
+        head.scheme = isSecure || Self.header("X-Forwarded-Proto", of: given) == "https" ? "https" : "http"
+        let request = Request(head: head, body: given.body)
         var visit = visit(request, isChange: isChange, over: connection)
+        if Self.isFromViewer(request) {
+            if request.method == .options { return Response(status: .noContent) }
+            // Any site may ask, so neither a cookie nor the owner of the browser admits it.
+            (visit.token, visit.isFromOwner, visit.isFromElsewhere) = (Self.bearerToken(of: request), false, false)
+        }
         // Browsers send one of these with every change, and pages cannot remove them.
         visit.isFromProgram =
             visit.origin == nil && Self.header("Sec-Fetch-Site", of: request) == nil
@@ -149,10 +171,13 @@ struct Gate: RouterMiddleware {
     }
 
     private static func token(of request: Request) -> String? {
-        if let header = request.headers[.authorization], header.hasPrefix("Bearer ") {
-            return String(header.dropFirst("Bearer ".count))
+        bearerToken(of: request) ?? request.cookies[cookieName(for: request)]?.value
+    }
+
+    private static func bearerToken(of request: Request) -> String? {
+        request.headers[.authorization].flatMap {
+            $0.hasPrefix("Bearer ") ? String($0.dropFirst("Bearer ".count)) : nil
         }
-        return request.cookies[cookieName(for: request)]?.value
     }
 
     /// Browsers give the cookies of a host to all of its ports: the nodes there would take each other's for their own.

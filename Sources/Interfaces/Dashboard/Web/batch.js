@@ -5,7 +5,7 @@ import { address, bar, code, count, counted, h, name, percent, printable, sectio
 import { ask, change, keepFresh, save, session } from "./ask.js";
 import { distribution } from "./review.js";
 
-const FORMATS = ["text", "markdown", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
+const FORMATS = ["text", "markdown", "csv", "jsonl", "pages", "sqlite", "tables", "pdf", "hocr", "alto", "page", "iiif", "tsv", "words", "dolma", "opensearch"];
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function batch(main, questions) {
@@ -40,6 +40,7 @@ export async function batch(main, questions) {
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
       h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
         FORMATS.map((format) => download(wanted, format, partial)),
+        h("a", { href: `./v1/iiif/batch/${encodeURIComponent(wanted)}/manifest`, title: "For a IIIF viewer, with search" }, "IIIF manifest"),
         answer.dismissed > 0 && counted(answer.dismissed, "dismissed failure"),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, wanted, mayChange ? load : null),

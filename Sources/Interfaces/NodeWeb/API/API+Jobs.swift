@@ -93,7 +93,9 @@ extension API {
 extension Call {
     /// How the caller wants documents written.
     var documentStyle: DocumentStyle {
-        DocumentStyle(isForExcel: flag("excel"), omitsRunningHeads: flag("omit_running_heads"))
+        var style = DocumentStyle(isForExcel: flag("excel"), omitsRunningHeads: flag("omit_running_heads"))
+        (style.baseURL, style.imageURL) = (text("base_url"), text("image_url"))
+        return style
     }
 
     /// Not errors, because the schema allows these parameters with every format.

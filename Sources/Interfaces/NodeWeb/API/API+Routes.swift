@@ -63,7 +63,8 @@ extension API {
 
     /// All routes of the API. A request holds a permit while it runs, if its route has a limit.
     var routes: [Route] {
-        (recognitionRoutes + batchRoutes + jobRoutes + probeRoutes + commandLineRoutes).map { route in
+        (recognitionRoutes + batchRoutes + jobRoutes + lineRoutes + iiifRoutes + probeRoutes + commandLineRoutes).map {
+            route in
             var limited: Route = route
             limited.handle = { call in
                 do {
@@ -174,6 +175,8 @@ extension API {
                     Parameter.batch,
                     .optional("format", .choice(Download.Format.allCases.map(\.rawValue)), "The default is jsonl."),
                     Parameter.partial, Parameter.excel, Parameter.omitRunningHeads,
+                    .optional("base_url", .text(1...2_048), "With the format iiif: where it will be published."),
+                    .optional("image_url", .text(1...2_048), "With the format iiif: the template of image URLs."),
                 ], reply: .media(Download.Format.allCases.map(\.type)), handle: { try await export($0) }),
         ]
     }
@@ -247,7 +250,8 @@ extension API {
             Route(
                 method: .get, path: "/v1/rpc/upload", summary: "Whether a file is done already.",
                 role: .operating,
-                parameters: Parameter.named, handle: { try await uploadState($0) }),
+                parameters: Parameter.named + [.optional("companion", .integer())],
+                handle: { try await uploadState($0) }),
             Route(
                 method: .put, path: "/v1/rpc/upload", summary: "Store a file.", role: .operating,
                 parameters: Parameter.named,

@@ -3,7 +3,7 @@
 import ClusterModel
 import Submission
 
-/// `--join`, `--strip-extension`, `--omit-running-heads` and `--originals`.
+/// `--join`, `--strip-extension`, `--omit-running-heads`, `--originals`, `--base-url` and `--image-url`.
 package struct DocumentOptions: Sendable {
     /// Which sources become one document.
     package enum Join: Hashable, Sendable {
@@ -38,6 +38,31 @@ package struct DocumentOptions: Sendable {
     package var stripsExtension: Bool = false
     package var omitsRunningHeads: Bool = false
     package var relocations: [Relocation] = []
+    /// Where IIIF manifests will be published, and the template for the URLs of their images.
+    package var baseURL: String?
+    package var imageURL: String?
+    /// The list that the sources came from, if it is not the one to join.
+    package var manifest: [UInt8]?
 
     package init() {}
+
+    /// Throws for a URL that a manifest cannot have.
+    package func checkURLs() throws(OperationError) {
+        for case (let name, let url?) in [("base", baseURL), ("image", imageURL)] {
+            let plain: String = ["{path}", "{stem}", "{id}", "{page}"].reduce(url) {
+                name == "image" ? $0.replacing($1, with: "x") : $0
+            }
+            let forbidden: String = "\"<>\\^`{|}#" + (name == "base" ? "?" : "")
+            let source = SourceReference(bytes: Array(plain.utf8))
+            guard source.remoteScheme != nil, !source.isInBucket, source.withoutSecrets == source,
+                plain.utf8.allSatisfy({ (0x21..<0x7F).contains($0) && !forbidden.utf8.contains($0) }),
+                name == "base" || plain != url
+            else {
+                throw .badUsage(
+                    "the \(name) URL must be a percent-encoded http(s) URL without credentials"
+                        + (name == "base" ? " or a query" : ", with {path}, {stem}, {id} or {page}"),
+                    hint: "for example: https://example.org/" + (name == "base" ? "iiif/" : "scans/{stem}.jpg"))
+            }
+        }
+    }
 }

@@ -19,6 +19,7 @@ import WorkerPool
 final class DocumentStage: @unchecked Sendable {
     typealias Forward = (ExportRecord) async throws -> Void
 
+    private let options: DocumentOptions
     private let join: DocumentOptions.Join?
     private let fileGroup: String?
     private let makesPDFs: Bool
@@ -35,6 +36,10 @@ final class DocumentStage: @unchecked Sendable {
     private var scratch: ScratchFolder?
     private var workers: AssemblyPool?
     private let queue = BlockingQueue("documents")
+    /// The folder that IIIF manifests mirror; nil if none are written.
+    var siteRoot: SourceReference?
+    private var site: IIIFSite?
+    private var siteWarnings: Set<String> = []
     /// Whether a document with pending pages gets its PDF too.
     var acceptsUnfinished: Bool = true
     /// Whether the command has said already which images of a METS file it takes.
@@ -46,7 +51,7 @@ final class DocumentStage: @unchecked Sendable {
 
     init(_ options: DocumentOptions, makesPDFs: Bool, context: OperationContext) {
         (join, self.makesPDFs, self.context) = (options.join, makesPDFs, context)
-        fileGroup = options.fileGroup
+        (fileGroup, self.options) = (options.fileGroup, options)
         originals = Originals(context: context, relocations: options.relocations)
     }
 
@@ -86,7 +91,9 @@ final class DocumentStage: @unchecked Sendable {
     }
 
     /// Takes the next row, and passes on the documents that have ended.
-    func take(_ row: ExportRecord, _ forward: Forward) async throws {
+    func take(_ given: ExportRecord, _ forward: Forward) async throws {
+        var row: ExportRecord = given
+        if let siteRoot { row.site = try await site(below: siteRoot, for: row) }
         guard makesPDFs || join != nil else { return try await forward(row) }
         let name: SourceReference = document(of: row.source)
         while let last = open.last, last.name != name, !mayContinue(last.name, after: row.source) {
@@ -97,6 +104,43 @@ final class DocumentStage: @unchecked Sendable {
         if position == open.count { open.append((name, RecordBuffer())) }
         guard open[position].rows.summaries.count < Limits.filePageCount else { throw Self.tooLong(name) }
         try open[position].rows.add(row)
+    }
+
+    private func site(below root: SourceReference, for row: ExportRecord) async throws -> IIIFSite? {
+        if site == nil {
+            var feed: SourceFeed? = listed?.feed
+            if feed == nil, let path = options.manifest {
+                var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
+                list.filter = SourceFilter(fileGroup: fileGroup)
+                feed = try await context.feed(list)
+            }
+            let origin: IIIFOrigin? = try await queue.run { [feed] in
+                try feed?.iiifDocument().flatMap {
+                    IIIFOrigin($0, sources: Set(feed?.book?.sources.map(\.withoutSecrets) ?? []))
+                }
+            }
+            site = IIIFSite(baseURL: options.baseURL, imageURL: options.imageURL, root: root, origin: origin)
+            if options.baseURL == nil {
+                context.report(.note("the manifests are for \(IIIFSite.usualURL); --base-url names another location"))
+            }
+        }
+        if row.result != nil, let warning = site?.warning(about: row.source), siteWarnings.insert(warning).inserted {
+            context.report(.warning(warning))
+        }
+        return site
+    }
+
+    /// Sets `siteRoot` to the folder that all documents have in common, in a pass of its own: the first manifest
+    /// needs its URL before the last row has come.
+    func findSiteRoot(_ read: (RecordVisitor) async throws -> Void) async throws {
+        var common: [ArraySlice<UInt8>]?
+        try await read(
+            RecordVisitor { row in
+                guard !row.isRejected else { return }
+                let folder = self.document(of: row.source).bytes.split(separator: UInt8(ascii: "/")).dropLast()
+                common = zip(common ?? Array(folder), folder).prefix { $0 == $1 }.map(\.0)
+            })
+        siteRoot = SourceReference(bytes: (common ?? []).flatMap { [UInt8(ascii: "/")] + $0 })
     }
 
     /// Passes on what is left, after the last row.

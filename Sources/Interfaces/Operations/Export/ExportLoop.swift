@@ -48,32 +48,29 @@ extension OperationContext {
         // Other files of the batch may be in any state.
         var request = RecordQuery(batch: batch, acceptsPartial: true)
         request.file = source
-        do {
-            try await readRecords(request, from: admin, into: FileSelection(source, take))
-        } catch is FileSelection.Passed {}
+        let visitor = RecordVisitor { record in
+            if record.source > source { throw RecordVisitor.Passed() }
+            if record.source == source, !record.part.isBeyondEnd { try await take(record) }
+        }
+        do { try await readRecords(request, from: admin, into: visitor) } catch is RecordVisitor.Passed {}
     }
 }
 
-/// Picks one file out of the records of a batch.
+/// Passes the records of a batch to a closure.
 ///
 /// `@unchecked Sendable`: `readRecords` awaits each call before the next.
-private final class FileSelection: RecordConsumer, @unchecked Sendable {
-    /// The records of the file have all come.
+final class RecordVisitor: RecordConsumer, @unchecked Sendable {
+    /// The records that are wanted have all come.
     struct Passed: Error {}
 
-    private let source: SourceReference
     private let forward: (ExportRecord) async throws -> Void
+    /// Whether no node answered for some shards.
+    private(set) var lacksShards: Bool = false
 
-    init(_ source: SourceReference, _ forward: @escaping (ExportRecord) async throws -> Void) {
-        (self.source, self.forward) = (source, forward)
-    }
+    init(_ forward: @escaping (ExportRecord) async throws -> Void) { self.forward = forward }
 
-    func begin(_ header: ExportHeader) {}
+    func begin(_ header: ExportHeader) { lacksShards = header.unknownShards > 0 }
     func check(_ label: SinkLabel) {}
     func begin(_ results: SinkResults) {}
-
-    func take(_ record: ExportRecord) async throws {
-        if record.source > source { throw Passed() }
-        if record.source == source, !record.part.isBeyondEnd { try await forward(record) }
-    }
+    func take(_ record: ExportRecord) async throws { try await forward(record) }
 }

@@ -28,7 +28,8 @@ package struct ExportRequest: Sendable {
     package init(batch: String?, plan: ExportPlan, acceptsPartial: Bool) {
         self.batch = batch
         self.plan = plan
-        self.plan.isResumable = !acceptsPartial
+        // The URLs of earlier manifests may be others.
+        self.plan.isResumable = !acceptsPartial && plan.format != .iiif && !plan.isOneTable
         self.acceptsPartial = acceptsPartial
     }
 }

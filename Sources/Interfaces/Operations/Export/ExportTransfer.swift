@@ -74,13 +74,22 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         do {
             if let sink = request.sink {
                 try await stage.begin(nil)
+                if plan.format == .iiif {
+                    try await stage.findSiteRoot {
+                        try await context.readRecords(
+                            fromSink: sink, batch: request.batch, expected: nil, isNatural: false, into: $0)
+                    }
+                }
                 try await context.readRecords(
                     fromSink: sink, batch: request.batch, expected: nil, isNatural: plan.isNatural, into: self)
                 try await stage.finish(write)
             } else {
-                try await context.withNode { [question = question()] in
-                    try await stage.begin($0)
-                    try await context.readRecords(question, from: $0, into: self)
+                try await context.withNode { [question = question()] admin in
+                    try await stage.begin(admin)
+                    if plan.format == .iiif {
+                        try await stage.findSiteRoot { try await context.readRecords(question, from: admin, into: $0) }
+                    }
+                    try await context.readRecords(question, from: admin, into: self)
                     try await stage.finish(write)
                 }
             }

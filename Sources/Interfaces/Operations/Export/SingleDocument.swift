@@ -8,7 +8,7 @@ import Results
 
 /// What one file is delivered as.
 package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
-    case text, json, hocr, alto, tsv, words, pdf, tables, markdown
+    case text, json, hocr, alto, tsv, words, pdf, tables, markdown, page
 
     /// Nil for `json`, which has the words too.
     package var kind: TreeKind? { TreeKind(rawValue: rawValue) }
@@ -20,7 +20,7 @@ package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
         case .markdown: "text/markdown; charset=utf-8"
         case .json: "application/json"
         case .hocr: "application/xhtml+xml"
-        case .alto: "application/xml"
+        case .alto, .page: "application/xml"
         case .tsv: "text/tab-separated-values; charset=utf-8"
         case .words: "application/jsonl"
         case .pdf: "application/pdf"
@@ -121,6 +121,11 @@ package final class SingleDocument {
                 (file.pageCount.map { "\(readCount) of \($0) pages have text" } ?? "the file has no text")
                     + (problem.map { ": \($0)" } ?? ""),
                 hint: file.pageCount == nil ? "" : "add partial=true to get those pages")
+        }
+        guard format != .page || pageCount == 1 else {
+            throw OperationError.refused(
+                "several-pages", "a PAGE file holds one page, but the file has \(pageCount)",
+                hint: "export its batch with format=page")
         }
         if let stream {
             try stream.finish()

@@ -6,6 +6,7 @@ import Operations
 import Reports
 import Results
 import Submission
+import SystemSupport
 
 /// `node export`.
 package struct ExportCommand: AsyncParsableCommand {
@@ -16,7 +17,8 @@ package struct ExportCommand: AsyncParsableCommand {
             pages (one page per line), \
             opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
             a full-text index). Folder formats, with one file per source: text, markdown, hocr, alto, tsv, words and pdf. The \
-            format tables is a folder with one CSV file per table.
+            format page has one PAGE XML file per page, and iiif a manifest per source. The format tables is a folder with \
+            one CSV file per table, or one file if the output ends in .csv.
 
             Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
             to submit --manifest: FILE.manifest.json and FILE.failures.jsonl next to a file, or manifest.json and \
@@ -49,7 +51,7 @@ package struct ExportCommand: AsyncParsableCommand {
         name: OptionNames.all("--format"),
         help: ArgumentHelp(
             "Output format: jsonl, csv, pages, opensearch, dolma or sqlite; or a folder of text, markdown, hocr, alto, tsv, "
-                + "words, pdf or tables (default: from the output's name, or else jsonl).",
+                + "words, pdf, page, iiif or tables (default: from the output's name, or else jsonl).",
             valueName: "format"))
     package var format: String?
 
@@ -215,6 +217,7 @@ package struct ExportCommand: AsyncParsableCommand {
     func plan() throws -> ExportPlan {
         // `validate` has already checked the format.
         guard let format = chosenFormat else { throw OperationError("no format", kind: .badUsage) }
+        try documents.checkURLs(for: [format])
         let arguments = RawArguments.process
         let isRemote = destination?.hasPrefix("s3://") ?? false
         let path = destination.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }
@@ -233,7 +236,11 @@ package struct ExportCommand: AsyncParsableCommand {
         plan.isCompressed = compress == "zstd" || (outputName.isCompressed && format != .sqlite)
         let isArchive = outputName.isArchive || isRemote || name == "-"
         plan.isPacked = format.tree != nil && isArchive && !unpacked
-        if plan.isCompressed, format.tree != nil, !plan.isPacked {
+        // An earlier export may have made a folder of that name.
+        plan.isOneTable =
+            format == .tables && !isArchive && to == nil && outputName.format == .csv && !name.hasSuffix("/")
+            && path.flatMap { FileStatus($0) }?.isFolder != true
+        if plan.isCompressed, plan.isFolder {
             throw OperationError(
                 "a folder cannot be compressed",
                 hint: "write an archive instead: -o \(name.isEmpty ? "NAME" : name).tar.zst", kind: .badUsage)

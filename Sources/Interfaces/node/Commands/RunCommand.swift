@@ -154,6 +154,7 @@ package struct RunCommand: AsyncParsableCommand {
             throw OperationError.badUsage(
                 "--omit-running-heads applies only to Markdown", hint: "add --format markdown")
         }
+        try documents.checkURLs(for: formats)
         warnOfUnusedOptions(destination, kinds)
         switch destination {
         case .file(let path), .folder(let path): try FileMask.share(at: path)
@@ -171,9 +172,11 @@ package struct RunCommand: AsyncParsableCommand {
         (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
         request.documents = documents.options
         // One output holds a book in the order of its pages, not of their file names.
-        if isOneFile, request.documents.join == nil, request.isOneOutput, let book = list.manifest {
+        if isOneFile, request.documents.join == nil, request.isOneOutput || formats == [.iiif], let book = list.manifest
+        {
             request.documents.join = .manifest(book)
         }
+        request.documents.manifest = list.manifest
         request.documents.fileGroup = recognition.byPath.fileGroup
         if let sourcePatience { request.timeout = sourcePatience.duration }
         return request

@@ -22,8 +22,8 @@ package struct RunOutput: ParsableArguments {
     @Option(
         name: OptionNames.all("--format"), parsing: .singleValue,
         help: ArgumentHelp(
-            "Output formats: text (the default), markdown, hocr, alto, tsv, words, pdf (searchable), tables (CSV); "
-                + "or one file for all sources: jsonl, csv, pages, opensearch, dolma, sqlite.",
+            "Output formats: text (the default), markdown, hocr, alto, page, iiif, tsv, words, pdf (searchable), "
+                + "tables (CSV); or one file for all sources: jsonl, csv, pages, opensearch, dolma, sqlite.",
             valueName: "text,…"))
     package var format: [String] = []
 
