@@ -22,10 +22,9 @@ def measure(cluster: Cluster, report: Report, records: int) -> None:
     end_process(cluster.processes.pop(1), signal.SIGTERM, 60)
     port = free_port()
     with cluster.log(1).open("ab") as log:
-        words = ["start", "--name", "n1", "--listen", cluster.addresses[1], "--http", str(port)]
-        variables = {"NODE_KEY_FILE": str(cluster.key), "NODE_REPLICAS": str(cluster.replicas)}
+        words = ["start", "--name", "n1", "--listen", cluster.addresses[1], "--key", str(cluster.key)]
         cluster.processes[1] = spawn(
-            cluster.arguments(1, *words), cwd=cluster.folder, env=cluster.environment | variables, stdout=log,
+            cluster.arguments(1, *words, "--http", str(port)), cwd=cluster.folder, env=cluster.environment, stdout=log,
             stderr=log, stdin=subprocess.DEVNULL)
     cluster.wait_until("all nodes know each other", 300, cluster.is_whole)
 

@@ -206,6 +206,14 @@ extension Coordinator {
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
             try addCorrections(of: entry, in: &step)
+            if entry.isCorrection {
+                for (peer, sequence) in try owe(entry.key, ledger: step.ledger) {
+                    owed[peer, default: [:]][entry.key] = sequence
+                }
+                shards.insert(layout.shard(of: entry.key))
+                admission.known += 1
+                continue
+            }
             if entry.isRestored, let own = try step.ledger.record(entry.key), Self.hasLaterFile(own, than: entry) {
                 admission.known += 1
                 continue

@@ -29,7 +29,12 @@ extension Coordinator {
 
     /// Adds the corrections of a submission to its job, whatever state that is in.
     mutating func addCorrections(of entry: Submission, in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard !entry.corrections.isEmpty, var record = try step.ledger.record(entry.key) else { return }
+        guard !entry.corrections.isEmpty else { return }
+        guard var record = try step.ledger.record(entry.key) else {
+            // A new primary has yet to get the job. It must stay in its cohort, as if a replica had sent it.
+            if entry.isCorrection, let copy = entry.sinkEntry { try store(copy.record, result: copy.result, in: &step) }
+            return
+        }
         record.corrections = record.corrections.union(entry.corrections)
         let offered: StoredResult? = entry.sinkEntry?.result.flatMap { $0.digest == record.resultDigest ? $0 : nil }
         let own: StoredResult? = try step.ledger.result(entry.key)

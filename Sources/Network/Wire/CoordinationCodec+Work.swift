@@ -17,6 +17,7 @@ extension CoordinationCodec {
             message.fileEpoch = entry.fileEpoch
             (message.isBeyondEnd, message.corrections) = (entry.isBeyondEnd, Data(entry.corrections.bytes))
             (message.isRestored, message.keepsOtherOrigin) = (entry.isRestored, entry.keepsOtherOrigin)
+            message.isCorrection = entry.isCorrection
             if let sinkEntry = entry.sinkEntry { message.sunk = Self.message(of: sinkEntry) }
             if let rejection = entry.rejection {
                 message.rejection.code = UInt32(rejection.code.rawValue)
@@ -144,6 +145,7 @@ extension CoordinationCodec {
                     sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
             entries[entries.count - 1].keepsOtherOrigin = entry.keepsOtherOrigin
             entries[entries.count - 1].corrections = try corrections(entry.corrections)
+            entries[entries.count - 1].isCorrection = entry.isCorrection && entry.hasSunk && !entry.corrections.isEmpty
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }

@@ -51,7 +51,8 @@ extension ClusterWorld {
             recognised: "", text: "", replaces: [])
         record.corrections = record.corrections.union(Corrections([correction]))
         let copy = RecordCopy(sequence: 0, record: record, result: try? holder.disk.result(key))
-        let entry = Submission(key: key, specification: record.specification, sinkEntry: copy, isRestored: true)
+        var entry = Submission(key: key, specification: record.specification, sinkEntry: copy, isRestored: true)
+        entry.isCorrection = true
         let hear: (CoordinatorReply?) -> Void = { [unowned self] reply in
             guard case .submitted(let admission) = reply, admission.refusal == nil, admission.unanswered == 0,
                 jobs[key]?.mayBeGone == false

@@ -274,6 +274,8 @@ package struct Submission: Hashable, Sendable {
     package var holdsDrain: Bool = false
     /// Are added to the job in any case.
     package var corrections: Corrections = .none
+    /// It only brings corrections to a job that was admitted before. `sinkEntry` is that job, with its whole result.
+    package var isCorrection: Bool = false
 
     /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
     private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }

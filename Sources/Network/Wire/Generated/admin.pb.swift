@@ -3450,6 +3450,12 @@ package nonisolated struct Ocr_V1_JobDetail: @unchecked Sendable {
     set {_uniqueStorage()._companion = newValue}
   }
 
+  /// CohortRange.packed.
+  package var cohorts: UInt64 {
+    get {_storage._cohorts}
+    set {_uniqueStorage()._cohorts = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9445,7 +9451,7 @@ nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0\u{3}signed_url\0\u{1}companion\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0\u{3}signed_url\0\u{1}companion\0\u{1}cohorts\0")
 
   fileprivate class _StorageClass {
     var _line: Ocr_V1_JobLine? = nil
@@ -9468,6 +9474,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _originID: String? = nil
     var _signedURL: Data = Data()
     var _companion: Data = Data()
+    var _cohorts: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9498,6 +9505,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       _originID = source._originID
       _signedURL = source._signedURL
       _companion = source._companion
+      _cohorts = source._cohorts
     }
   }
 
@@ -9536,6 +9544,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 190: try { try decoder.decodeSingularStringField(value: &_storage._originID) }()
         case 191: try { try decoder.decodeSingularBytesField(value: &_storage._signedURL) }()
         case 192: try { try decoder.decodeSingularBytesField(value: &_storage._companion) }()
+        case 193: try { try decoder.decodeSingularFixed64Field(value: &_storage._cohorts) }()
         default: break
         }
       }
@@ -9608,6 +9617,9 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._companion.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._companion, fieldNumber: 192)
       }
+      if _storage._cohorts != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._cohorts, fieldNumber: 193)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9637,6 +9649,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._originID != rhs_storage._originID {return false}
         if _storage._signedURL != rhs_storage._signedURL {return false}
         if _storage._companion != rhs_storage._companion {return false}
+        if _storage._cohorts != rhs_storage._cohorts {return false}
         return true
       }
       if !storagesAreEqual {return false}

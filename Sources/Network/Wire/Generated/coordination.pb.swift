@@ -950,6 +950,12 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
     set {_uniqueStorage()._corrections = newValue}
   }
 
+  /// It only brings those to the job in `sunk`.
+  package var isCorrection: Bool {
+    get {_storage._isCorrection}
+    set {_uniqueStorage()._isCorrection = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2915,7 +2921,7 @@ nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, Swif
 
 nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0\u{3}keeps_other_origin\0\u{1}corrections\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0\u{3}keeps_other_origin\0\u{1}corrections\0\u{3}is_correction\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -2927,6 +2933,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     var _isRestored: Bool = false
     var _keepsOtherOrigin: Bool = false
     var _corrections: Data = Data()
+    var _isCorrection: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2946,6 +2953,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       _isRestored = source._isRestored
       _keepsOtherOrigin = source._keepsOtherOrigin
       _corrections = source._corrections
+      _isCorrection = source._isCorrection
     }
   }
 
@@ -2973,6 +2981,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isRestored) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._keepsOtherOrigin) }()
         case 13: try { try decoder.decodeSingularBytesField(value: &_storage._corrections) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isCorrection) }()
         default: break
         }
       }
@@ -3012,6 +3021,9 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       if !_storage._corrections.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._corrections, fieldNumber: 13)
       }
+      if _storage._isCorrection != false {
+        try visitor.visitSingularBoolField(value: _storage._isCorrection, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3030,6 +3042,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         if _storage._isRestored != rhs_storage._isRestored {return false}
         if _storage._keepsOtherOrigin != rhs_storage._keepsOtherOrigin {return false}
         if _storage._corrections != rhs_storage._corrections {return false}
+        if _storage._isCorrection != rhs_storage._isCorrection {return false}
         return true
       }
       if !storagesAreEqual {return false}

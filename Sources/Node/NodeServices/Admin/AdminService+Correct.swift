@@ -53,6 +53,7 @@ extension AdminService {
             }
         }
         (record.epoch, record.attempts) = (job.line.epoch, job.line.attempts)
+        record.cohorts = CohortRange(packed: job.cohorts) ?? .any
         try await changes.admitAll([try Submission(offering: whole, to: record)])
         try await sinks.reopenAfterChange(batch.id)
         var response = Ocr_V1_CountResponse()
@@ -107,5 +108,6 @@ extension Submission {
         self.init(
             key: job.key, specification: job.specification,
             sinkEntry: RecordCopy(sequence: 0, record: record, result: stored), isRestored: true)
+        isCorrection = true
     }
 }

@@ -159,7 +159,7 @@ extension NodeAnswers {
             detail.line = Self.line(origins.explaining(record))
             detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
             if let signed = record.specification.signedURL { detail.signedURL = Data(signed.stored) }
-            detail.companion = Data(record.specification.companion)
+            (detail.companion, detail.cohorts) = (Data(record.specification.companion), record.cohorts.packed)
             if let fingerprint = record.specification.fingerprint {
                 detail.byteCount = fingerprint.byteCount
                 detail.modifiedNanoseconds = fingerprint.modifiedNanoseconds
