@@ -24,7 +24,7 @@ OTHER = [
     "selling cheese, butter and apples.",
 ]
 # Tesseract's English model has no long s, so only existing OCR can give this word.
-MARK = "regiſter"
+MARK = "regi\u017fter"
 Box = tuple[float, ...]
 Words = list[list[tuple[str, Box]]]
 
@@ -149,7 +149,11 @@ class ExistingOCRTests(DocumentTest):
         self.write("in/a.png", scan()[:200])
         self.write("in/a.xml", alto(words(unit=1200), (4800, 1200), "inch1200"))
         self.write("in/b.png", scan())
-        self.write("in/b.xml", b'<?xml version="1.0" encoding="UTF-16"?>'.decode().encode("utf-16") + page(words()).decode().encode("utf-16-le"))
+        self.write(
+            "in/b.xml",
+            b'<?xml version="1.0" encoding="UTF-16"?>'.decode().encode("utf-16")
+            + page(words()).decode().encode("utf-16-le"),
+        )
         self.assertEqual(origins(self.rows("in", "--existing-text", "keep")), [KEPT, KEPT])
         self.ocr("run", "in/a.png", "--existing-text", "keep", "--to", "out", "--format", "words")
         found = json.loads(next((self.folder / "out").glob("a.*json*")).read_text())
@@ -157,7 +161,7 @@ class ExistingOCRTests(DocumentTest):
             self.assertEqual(word["text"], text)
             self.assertLessEqual(max(abs(a - b) for a, b in zip(word["box"], box, strict=True)), 1)
         self.ocr("run", "in/b.png", "--existing-text", "keep", "-o", "b.pdf")
-        self.assertRegex(tool("pdftotext", self.folder / "b.pdf", "-").decode(), "harbour regi[ſs]ter lists")
+        self.assertRegex(tool("pdftotext", self.folder / "b.pdf", "-").decode(), "harbour regi[\u017fs]ter lists")
         self.assertIn("288 x 72 pts", tool("pdfinfo", self.folder / "b.pdf").decode())
 
     def test_the_usual_folders_are_searched(self) -> None:
@@ -229,7 +233,8 @@ class ExistingOCRTests(DocumentTest):
             for use, name in groups.items()
         )
         pointers = "".join(f'<fptr FILEID="{use}"/>' for use in groups)
-        mets = f'<mets><fileSec>{files}</fileSec><structMap TYPE="PHYSICAL"><div><div>{pointers}</div></div></structMap></mets>'
+        structure = f'<structMap TYPE="PHYSICAL"><div><div>{pointers}</div></div></structMap>'
+        mets = f"<mets><fileSec>{files}</fileSec>{structure}</mets>"
         served = {"p.png": scan(), "s.xml": page([]), "x/o.xml": alto(words()), "mets.xml": mets.encode()}
         for name, content in served.items():
             self.write(name, content)
@@ -243,7 +248,9 @@ class ExistingOCRTests(DocumentTest):
             {
                 "type": "Canvas",
                 "items": [{"items": [{"body": {"id": f"{url}/p.png?n={number}", "type": "Image"}}]}],
-                member: [{"id": f"{url}/{name}", "format": "text/xml", "profile": "http://www.loc.gov/standards/alto/"}],
+                member: [
+                    {"id": f"{url}/{name}", "format": "text/xml", "profile": "http://www.loc.gov/standards/alto/"}
+                ],
             }
             for number, (member, name) in enumerate(links)
         ]

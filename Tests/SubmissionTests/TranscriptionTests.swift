@@ -1,6 +1,7 @@
 // Transcriptions as people and programs save them.
 
 import ClusterModel
+import PageModel
 import Submission
 import TestHarness
 import Testing
@@ -56,6 +57,48 @@ import Testing
             f</span><br></div><div class='ocr_page'/></body></html>
             """
         #expect(try Transcription(Array(hocr.utf8), name: "a.hocr").pages == ["A&B c\nd e f\n", ""])
+    }
+
+    private func layout(_ markup: String) throws -> Page {
+        try #require(try Transcription(Array(markup.utf8), name: "a.xml").layouts.first)
+    }
+
+    @Test func `ALTO gives boxes in its own units, and a whole line is spread over its box`() throws {
+        let page = try layout(
+            """
+            <alto><Description><MeasurementUnit>mm10</MeasurementUnit></Description><Page WIDTH="900.5" HEIGHT="500">
+            <TextLine><String CONTENT="one" HPOS="10" VPOS="20" WIDTH="30" HEIGHT="40" WC="0.5"/></TextLine><TextLine/>
+            <TextLine HPOS="0" VPOS="100" WIDTH="50" HEIGHT="10" BASELINE="0 108 50 109"><String CONTENT="ab cd"/>
+            </TextLine></Page></alto>
+            """)
+        #expect([page.width, page.height, page.resolution] == [900, 500, 254])
+        #expect(
+            page.words.map { [$0.box.left, $0.box.right, $0.box.top] } == [
+                [10, 40, 20], [0, 20, 100], [30, 50, 100],
+            ])
+        #expect(page.words.map(\.confidence) == [50, 100, 100] && page.lines.map(\.end.y) == [52, 109])
+        #expect(try Transcription(Array("one".utf8), name: "a.txt").layouts.isEmpty)
+    }
+
+    @Test func `a table of Transkribus has its cells by row, and its text keeps the order of the file`() throws {
+        let cells: [String] = [(0, 0, "a"), (1, 0, "c"), (0, 1, "b")].map {
+            "<TableCell row='\($0)' col='\($1)'><TextLine><TextEquiv><Unicode>\($2)</Unicode></TextEquiv></TextLine></TableCell>"
+        }
+        let markup = "<PcGts><Page><TableRegion>\(cells.joined())</TableRegion></Page></PcGts>"
+        #expect(try layout(markup).regions[0].rows.map { $0.map { $0?.lines[0].text } } == [["a", "b"], ["c", nil]])
+        #expect(try Transcription(Array(markup.utf8), name: "a.xml").pages == ["a\nc\nb\n"])
+    }
+
+    @Test func `a word of PAGE takes in the box of its punctuation`() throws {
+        func word(_ text: String, _ left: Int) -> String {
+            "<Word><Coords points='\(left),0 \(left + 9),5'/><TextEquiv><Unicode>\(text)</Unicode></TextEquiv></Word>"
+        }
+        let page = try layout(
+            """
+            <PcGts><Page><TextRegion><TextLine>\(word("a", 0))\(word(",", 10))\(word("b", 30))
+            <TextEquiv><Unicode>a, b</Unicode></TextEquiv></TextLine></TextRegion></Page></PcGts>
+            """)
+        #expect(page.words.map(\.text) == ["a,", "b"] && page.words.map(\.box.right) == [19, 39])
     }
 
     @Test(arguments: [

@@ -16,7 +16,7 @@ package struct CompanionFinder: Sendable {
     }
 
     /// A folder that may have the OCR of some images.
-    private struct Place {
+    private struct Location {
         let folder: [UInt8]
         /// Of the folder of images that it, or a folder above it, stands beside.
         var names: (images: [UInt8], own: [UInt8])?
@@ -47,7 +47,7 @@ package struct CompanionFinder: Sendable {
 
     private var folders: [[UInt8]: Folder] = [:]
     private var objects: [[UInt8]: SourceFingerprint] = [:]
-    private var latest: (home: [UInt8], places: [Place])?
+    private var latest: (home: [UInt8], locations: [Location])?
     /// A folder that the caller writes these formats to, so that its files are not existing OCR.
     package var outputFolder: [UInt8]?
 
@@ -118,16 +118,16 @@ package struct CompanionFinder: Sendable {
 
     private mutating func search(_ image: [UInt8]) -> Companion? {
         let home: [UInt8] = RawPath.folder(of: image)
-        if latest?.home != home { latest = (home, places(around: home)) }
-        guard let places = latest?.places, !places.isEmpty else { return nil }
+        if latest?.home != home { latest = (home, locations(around: home)) }
+        guard let locations = latest?.locations, !locations.isEmpty else { return nil }
         let name = Array(RawPath.name(of: image))
         let stem = Array(name[..<(name.lastIndex(of: RawPath.dot) ?? name.endIndex)])
-        for place in places {
+        for location in locations {
             // OCR-D names its files after their folders.
-            let renamed: [[UInt8]] = place.names.map { [stem.replacing($0.images, with: $0.own)] } ?? []
-            for ending in place.endings {
+            let renamed: [[UInt8]] = location.names.map { [stem.replacing($0.images, with: $0.own)] } ?? []
+            for ending in location.endings {
                 for start in [name, stem] + renamed {
-                    if let found = examine(RawPath.join(place.folder, start + Self.endings[ending])) { return found }
+                    if let found = examine(RawPath.join(location.folder, start + Self.endings[ending])) { return found }
                 }
             }
         }
@@ -135,10 +135,10 @@ package struct CompanionFinder: Sendable {
     }
 
     /// The folder itself, the folders of OCR in it, and those beside a folder of images that it is in.
-    private mutating func places(around home: [UInt8]) -> [Place] {
-        var places: [Place] = readings(in: home).map { Place(folder: RawPath.join(home, $0)) }
+    private mutating func locations(around home: [UInt8]) -> [Location] {
+        var locations: [Location] = readings(in: home).map { Location(folder: RawPath.join(home, $0)) }
         // In a bucket, any x.xml looks like OCR.
-        places.insert(Place(folder: home), at: home.first == RawPath.slash ? 0 : places.count)
+        locations.insert(Location(folder: home), at: home.first == RawPath.slash ? 0 : locations.count)
         var folder: [UInt8] = home
         for _ in 0..<Self.levelLimit where folder.count > 1 {
             let (parent, name): ([UInt8], [UInt8]) = (RawPath.folder(of: folder), Array(RawPath.name(of: folder)))
@@ -147,11 +147,13 @@ package struct CompanionFinder: Sendable {
             // "images-1851" does not belong to "alto-1850".
             for other in readings(in: parent) where Self.number(in: other) == Self.number(in: name) {
                 let sibling: [UInt8] = RawPath.join(parent, other) + home.dropFirst(folder.count)
-                places.append(Place(folder: sibling, names: (name, other)))
+                locations.append(Location(folder: sibling, names: (name, other)))
             }
         }
-        for index in places.indices { places[index].endings = facts(of: places[index].folder).endings.sorted() }
-        return places.filter { !$0.endings.isEmpty }
+        for index in locations.indices {
+            locations[index].endings = facts(of: locations[index].folder).endings.sorted()
+        }
+        return locations.filter { !$0.endings.isEmpty }
     }
 
     /// Its digits, apart from those of "jp2", "alto4" and the like.

@@ -17,12 +17,21 @@ package struct ReadingComparison {
         let word: Word
     }
 
+    /// A token that one reading has more often than the other.
+    private typealias Surplus = (key: String, kind: Kind, certainty: Double, isRepeated: Bool)
+
     /// By `Kind`. The weights are fitted to pages with transcriptions, and positive ones speak for the old reading.
     private enum Rules {
-        static let old: [Double] = [1.1, -0.08, -0.06, -0.36]
-        static let new: [Double] = [-0.76, 0.72, 0.33, 1.92]
+        static let old: [Double] = [0.92, -0.42, -0.06, -0.59]
+        static let new: [Double] = [-0.59, 1.29, 0.68, 1.41]
         /// Times the square of a new word's confidence.
-        static let newCertainty: [Double] = [-0.79, -0.96, -0.54, -2.38]
+        static let newCertainty: [Double] = [-0.53, -1.63, -0.92, -1.78]
+        /// For the reading that has it: a word that both have elsewhere, a known word of `fullLength`, and a known word
+        /// that is the beginning or the end of one that only the other has.
+        static let repeated: Double = 1.09
+        static let long: Double = 1.18
+        static let fullLength: Int = 12
+        static let truncated: Double = -0.93
         /// The errors that a word of the old reading, and a certain word that it lacks, stand for.
         static let oldErrors: [Double] = [0, 0, 0.25, 1]
         static let lackErrors: [Double] = [1, 0.5, 0.5, 0.5]
@@ -41,7 +50,7 @@ package struct ReadingComparison {
     /// Both are false if too little is legible to tell.
     package let isOfSamePage: Bool
     package let isOfOtherPage: Bool
-    /// Whether most words that both have are in other places.
+    /// Whether most words that both have are elsewhere on the page.
     package let isMisplaced: Bool
 
     /// - Parameter map: from the pixels of the old reading to those of the new one.
@@ -52,7 +61,7 @@ package struct ReadingComparison {
         }
         let (own, other): ([Token], [Token]) = (Self.tokens(of: old), Self.tokens(of: new))
         let (ownByKey, otherByKey) = (Dictionary(grouping: own, by: \.key), Dictionary(grouping: other, by: \.key))
-        func surplus(_ tokens: [Token], over rival: [String: [Token]]) -> [(kind: Int, certainty: Double)] {
+        func surplus(_ tokens: [Token], over rival: [String: [Token]]) -> [Surplus] {
             var left: [String: Int] = rival.mapValues(\.count)
             return tokens.indices.compactMap { index in
                 let (text, key): (String, String) = (tokens[index].text, tokens[index].key)
@@ -69,17 +78,20 @@ package struct ReadingComparison {
                     isFragment || isMixed
                     ? .debris : knows(text) ? (isLong ? .longKnown : .shortKnown) : isLong ? .longUnknown : .debris
                 let confidence = Double(tokens[index].word.confidence) / 100
-                return (kind.rawValue, confidence * confidence)
+                return (key, kind, confidence * confidence, rival[key] != nil)
             }
         }
         let (onlyOld, onlyNew) = (surplus(own, over: otherByKey), surplus(other, over: ownByKey))
         let score: Double =
-            onlyOld.reduce(0) { $0 + Rules.old[$1.kind] }
-            + onlyNew.reduce(0) { $0 + Rules.new[$1.kind] + Rules.newCertainty[$1.kind] * $1.certainty }
+            Self.support(onlyOld, against: onlyNew) - Self.support(onlyNew, against: onlyOld)
+            + onlyOld.reduce(0) { $0 + Rules.old[$1.kind.rawValue] }
+            + onlyNew.reduce(0) {
+                $0 + Rules.new[$1.kind.rawValue] + Rules.newCertainty[$1.kind.rawValue] * $1.certainty
+            }
         isOldBetter = old.regions.isEmpty ? new.words.isEmpty : score >= 0
         let errorCount: Double =
-            onlyOld.reduce(0) { $0 + Rules.oldErrors[$1.kind] }
-            + onlyNew.reduce(0) { $0 + Rules.lackErrors[$1.kind] * $1.certainty }
+            onlyOld.reduce(0) { $0 + Rules.oldErrors[$1.kind.rawValue] }
+            + onlyNew.reduce(0) { $0 + Rules.lackErrors[$1.kind.rawValue] * $1.certainty }
         oldErrorRate = Float(errorCount / Double(max(own.count, other.count, 1)))
 
         func telling(_ tokens: [Token]) -> Set<String> {
@@ -99,6 +111,21 @@ package struct ReadingComparison {
             }
         }
         isMisplaced = shared.count >= Rules.tellingCounts.lowerBound && farCount.isMost(of: shared.count)
+    }
+
+    /// The evidence that counts alike for either reading.
+    private static func support(_ own: [Surplus], against rival: [Surplus]) -> Double {
+        let ends = Set(
+            rival.filter { $0.kind == .longKnown }.flatMap { word in
+                (1..<min(word.key.count, 2 * Rules.fullLength)).flatMap { [word.key.prefix($0), word.key.suffix($0)] }
+            })
+        return own.reduce(0) { sum, word in
+            let length: Int = word.kind == .longKnown ? min(word.key.count, Rules.fullLength) : 0
+            let isTruncated: Bool =
+                (word.kind == .longKnown || word.kind == .shortKnown) && ends.contains(word.key[...])
+            let marks: Double = (word.isRepeated ? Rules.repeated : 0) + (isTruncated ? Rules.truncated : 0)
+            return sum + marks + Rules.long * Double(length) / Double(Rules.fullLength)
+        }
     }
 
     private static func tokens(of page: Page) -> [Token] {

@@ -157,7 +157,7 @@ struct MarkupPart {
 extension Line {
     /// Nil without words.
     ///
-    /// - Parameter row: its place if neither it nor its parts have a box.
+    /// - Parameter row: its box if neither it nor its parts have a box.
     init?(_ parts: [MarkupPart], box stated: PageBox?, orElse row: PageBox, baseline: [PagePoint]) {
         let words: [Word] = parts.flatMap(\.words)
         guard !words.isEmpty else { return nil }

@@ -15,10 +15,13 @@ package enum PageMarkup: String, Sendable {
     package struct Reading: Hashable, Sendable {
         /// In the file's own units, of which `resolution` make an inch; 0 for pixels. Its size is 0 if the file gives none.
         package var page: Page
-        /// Its lines, with the cells of tables in the order of the file.
-        package let text: String
+        /// With the cells of tables in the order of the file.
+        fileprivate let lines: [Line]
         /// The name of its image, if the file gives one.
         package let image: String?
+
+        /// Its lines in the order of the file.
+        package var text: String { lines.reduce(into: "") { $0 += $1.text + "\n" } }
     }
 
     /// The root element begins within so many bytes.
@@ -28,15 +31,17 @@ package enum PageMarkup: String, Sendable {
 
     /// The format whose root element a text in UTF-8 begins with.
     package init?(of text: some Collection<UInt8>) {
-        let head = text.drop { $0 <= 0x20 }.prefix(Self.headByteCount)
+        let head: [UInt8] = Array(text.drop { $0 <= 0x20 }.prefix(Self.headByteCount))
         guard head.first == UInt8(ascii: "<") else { return nil }
         let formats: [String: Self] = ["alto": .alto, "pcgts": .page, "html": .hocr]
-        let found = Array(head).split(separator: UInt8(ascii: "<")).lazy.compactMap { tag in
-            let name = tag.prefix { $0 > 0x20 && !">/".utf8.contains($0) }.split(separator: UInt8(ascii: ":")).last
-            return formats[String(decoding: name ?? [], as: UTF8.self).lowercased()]
+        for start in head.indices where head[start] == UInt8(ascii: "<") {
+            let tag: ArraySlice<UInt8> = head[(start + 1)...].prefix { $0 > 0x20 && !"<>/".utf8.contains($0) }
+            let name: ArraySlice<UInt8> = tag.split(separator: UInt8(ascii: ":")).last ?? []
+            guard let format = formats[String(decoding: name, as: UTF8.self).lowercased()] else { continue }
+            self = format
+            return
         }
-        guard let format = found.first else { return nil }
-        self = format
+        return nil
     }
 
     /// Whether a text is XML or HTML of another kind, such as metadata that is named like an image.
@@ -71,7 +76,7 @@ package enum PageMarkup: String, Sendable {
                 case .hocr: Self.regions(ofHOCR: element, in: whole)
                 }
             page.regions.removeAll { $0.paragraphs.allSatisfy(\.lines.isEmpty) }
-            let text: String = page.lines.reduce(into: "") { $0 += $1.text + "\n" }
+            let lines: [Line] = page.lines
             for index in page.regions.indices where page.regions[index].kind == .table {
                 page.regions[index].paragraphs.sort {
                     ($0.cell?.row ?? 0, $0.cell?.column ?? 0) < ($1.cell?.row ?? 0, $1.cell?.column ?? 0)
@@ -80,7 +85,7 @@ package enum PageMarkup: String, Sendable {
             let image: String? =
                 element["imageFilename"] ?? description?.all("fileName").first?.text.trimmed
                 ?? element["title"].flatMap { $0.split(separator: "\"").dropFirst().first.map(String.init) }
-            return Reading(page: page, text: text, image: image)
+            return Reading(page: page, lines: lines, image: image)
         }
     }
 

@@ -128,7 +128,7 @@ private struct WorkerLink {
             } catch {
                 return (nil, held)
             }
-            withUnsafeTemporaryAllocation(byteCount: 4_096, alignment: 8) { buffer in
+            withUnsafeTemporaryAllocation(byteCount: 64 << 10, alignment: 8) { buffer in
                 var descriptor: CInt = -1
                 let count = worker_receive(socket, buffer.baseAddress, buffer.count, &descriptor)
                 if count <= 0 { exit(0) }

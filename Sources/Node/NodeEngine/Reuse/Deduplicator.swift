@@ -184,9 +184,10 @@ package final class Deduplicator: @unchecked Sendable {
     /// An assignment has ended, however. Its result, where it has one, is what the next job with the same image gets.
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
         var learned: (content: ContentKey, result: KnownResult, isOwn: Bool)?
-        if case .recognised(let stored) = outcome, let result = try? ResultCodec.decode(stored.body),
+        if case .recognised(let stored) = outcome, !assignment.hasExistingOCR,
+            let result = try? ResultCodec.decode(stored.body),
             // What could not be read once may be read another time.
-            result.unreadPageCount == 0, !assignment.hasExistingOCR
+            result.unreadPageCount == 0
         {
             let (pages, language) = (assignment.specification.pages, assignment.specification.language)
             let known = KnownResult(
