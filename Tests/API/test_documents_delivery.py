@@ -15,9 +15,10 @@ from urllib.parse import unquote
 from xml.etree import ElementTree
 
 import requests
+from PIL import Image
+
 from api_nodes import ROOT, APITest, Node, WebServer, scratch
 from documents import DocumentTest, image, pdf, tool, typeset
-from PIL import Image
 
 [TOOLS] = (ROOT / ".build/library-tools/lib").glob("*/site-packages")
 sys.path.append(str(TOOLS))
@@ -96,7 +97,7 @@ class Files(DocumentTest):
         blocks = self.alto(self.folder / "first/table.tif.alto.xml").iterfind(".//{*}TextBlock")
         self.assertEqual({block.get("LANG") for block in blocks}, {"en"})
 
-        self.ocr("run", "in", "--to", "again", "--format", "words,text,jsonl", "--existing-text", "keep", *options)
+        self.ocr("run", "in", "--to", "again", "--format", "words,text,alto", "--existing-text", "keep", *options)
         for name in names:
             first, again = (
                 (
@@ -109,8 +110,8 @@ class Files(DocumentTest):
                 for folder in ("first", "again")
             )
             self.assertEqual(again, first, name)
-        rows = map(json.loads, (self.folder / "again/results.jsonl").read_text().splitlines())
-        self.assertEqual({row.get("text_origin") for row in rows if row["words"]}, {"existing"})
+            engines = self.alto(self.folder / f"again/{name}.alto.xml").iterfind(".//{*}softwareName")
+            self.assertTrue(name == "blank.tif" or "existing OCR" in [engine.text for engine in engines], name)
 
     def test_page_has_a_file_for_each_page_in_every_route(self) -> None:
         self.write("in/a.png", image("anchor"))

@@ -19,6 +19,11 @@ expected-statuses = [400, 401, 403, 404, 405, 409, 413, 415, 422]
 include-operation-id = ["recognise", "recogniseJson", "upload"]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "403", "409", "415", "422"]
 
+# Generated text is no URL.
+[[operations]]
+include-operation-id = "exportBatch"
+checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "409"]
+
 # Existing ones, so that successful responses are checked too. Deleting uses generated names.
 [[operations]]
 include-path-regex = "^/v1/(jobs/|jobs$|batches/|search)"

@@ -71,6 +71,7 @@ import Testing
             ("-o a.parquet.1", .jsonl, true), ("-o a.zst.csv", .csv, true), ("--to a.parquet", .text, true),
             ("-o .csv", .csv, false), ("-o a.docx.tar", .text, true),
             ("-o a.alto.xml.tar", .alto, false), ("-o a.pdf.txt.tar", .text, false),
+            ("-o a.page.xml.tar", .page, false), ("-o a.csv --format tables", .tables, false),
         ]
         for (flags, format, warns) in named + others {
             let words: [String] = flags.split(separator: " ").map(String.init)

@@ -176,9 +176,18 @@ import Wire
         #expect(sources.map { SourceReference(text: $0).bytes } == names)
     }
 
+    @Test(arguments: [ExportFormat.page, .iiif])
+    func `a result without page models is refused, and leaves no empty file`(format: ExportFormat) throws {
+        let run = try scratch.run(format, "old")
+        let error = #expect(throws: ExportError.self) { try run.write(ExportSamples.withOutputs(Self.records[0])) }
+        #expect(error?.message.contains("release up to 0.4") == true)
+        run.abandon()
+        #expect(try scratch.names() == [])
+    }
+
     @Test func `an export that is abandoned leaves nothing, and the old file as it was`() throws {
         let record = ExportSamples.withOutputs(Self.records[0])
-        for format in ExportFormat.allCases {
+        for format in ExportSamples.formats {
             let run = try scratch.run(format, "gone-\(format.rawValue)")
             for record in [record, Self.records[1]] { try run.write(record) }
             run.abandon()

@@ -3,6 +3,8 @@ import Results
 
 /// Rows as a finished batch has them.
 enum ExportSamples {
+    /// Those that need no page models, which the samples lack.
+    static let formats: [ExportFormat] = ExportFormat.allCases.filter { $0 != .page && $0 != .iiif }
     static let facts = ExportFacts(batch: "b", generation: 1, createdSeconds: 1_700_000_000)
 
     /// The record with all outputs that a profile can ask for.

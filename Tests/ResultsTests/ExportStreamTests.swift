@@ -117,7 +117,7 @@ import Testing
 
     @Test func `the same rows give the same bytes, whatever the format`() throws {
         let records = ExportSamples.records(200)
-        for format in ExportFormat.allCases where format != .pdf {
+        for format in ExportSamples.formats where format != .pdf {
             _ = try scratch.export(format, "a", records)
             _ = try scratch.output("mkdir -p kept && mv a* kept")
             _ = try scratch.export(format, "a", records)
@@ -125,7 +125,7 @@ import Testing
         }
     }
 
-    @Test(.systemTier, arguments: Tier.isLong ? ExportFormat.allCases : [.jsonl, .text, .sqlite], [false, true])
+    @Test(.systemTier, arguments: Tier.isLong ? ExportSamples.formats : [.jsonl, .text, .sqlite], [false, true])
     func `an export that goes on ends with the bytes of one that was not interrupted`(
         format: ExportFormat, compressed: Bool
     ) throws {

@@ -16,6 +16,8 @@ struct Register {
         var left: Double
         var right: Double
         let isNumeric: Bool
+        /// Whether it has too few cells to tell them from stray marks.
+        let isSparse: Bool
     }
 
     /// Of the text that is held. Beyond it the tables are written, and a new column gives a new header.
@@ -71,17 +73,19 @@ struct Register {
 
     private static func columns(of table: Region) -> (columns: [Column?], wordHeight: Double) {
         func median(_ values: [Double]) -> Double { values.isEmpty ? 0 : values.sorted()[values.count / 2] }
-        let rows: [[Paragraph?]] = table.rows
+        let (rows, lines): ([[Paragraph?]], [Line]) = (table.rows, table.paragraphs.flatMap(\.lines))
+        // Existing OCR stays as it lies on its scan.
+        let turns = Int(median(lines.map { Double($0.quarterTurns) }))
         let columns: [Column?] = rows[0].indices.map { index in
             let cells: [Paragraph] = rows.compactMap { $0[index] }.filter { $0.box.area > 0 }
             let numberCount: Int = cells.count { !$0.cellText.contains(where: \.isLetter) }
+            let boxes: [PageBox] = cells.map { $0.box.levelled(quarterTurns: turns) }
+            let (left, right): (Double, Double) = (median(boxes.map(\.left)), median(boxes.map(\.right)))
+            let isNumeric: Bool = 2 * numberCount > cells.count
             return cells.isEmpty
-                ? nil
-                : Column(
-                    left: median(cells.map(\.box.left)), right: median(cells.map(\.box.right)),
-                    isNumeric: 2 * numberCount > cells.count)
+                ? nil : Column(left: left, right: right, isNumeric: isNumeric, isSparse: cells.count < 3)
         }
-        return (columns, median(table.paragraphs.flatMap(\.lines).flatMap(\.words).map(\.box.height)))
+        return (columns, median(lines.flatMap(\.words).map { $0.box.levelled(quarterTurns: turns).height }))
     }
 
     /// Adds the columns of a table that are new. Returns the position of each; nil if it does not continue the register.
@@ -104,7 +108,7 @@ struct Register {
                     held[index].positions = held[index].positions.map { $0 < position ? $0 : $0 + 1 }
                 }
             }
-            columns[position] = columns[position] ?? column
+            if columns[position]?.isSparse != false { columns[position] = column ?? columns[position] }
             positions.append(position)
         }
         return positions
@@ -114,7 +118,7 @@ struct Register {
     private func fit(_ own: [Column?], wordHeight height: Double) -> (moved: [Column?], partners: [Int?])? {
         let (filled, known): ([Column], [Column]) = (own.compactMap(\.self), columns.compactMap(\.self))
         let (fewer, more): (Int, Int) = (min(filled.count, known.count), max(own.count, columns.count))
-        guard fewer >= 3, more <= Self.columnLimit, 2 * min(own.count, columns.count) > more else { return nil }
+        guard fewer >= 3, more <= Self.columnLimit, 3 * min(own.count, columns.count) >= 2 * more else { return nil }
         var best: (cost: Float, closeCount: Int, moved: [Column?], partners: [Int?])?
         // Either of the outermost columns may be one that the register lacks.
         for (first, last) in filled.prefix(2).flatMap({ first in filled.suffix(2).map { (first, $0) } }) {
@@ -125,7 +129,10 @@ struct Register {
                 }
                 func move(_ x: Double) -> Double { start.left + scale * (x - first.left) }
                 let moved: [Column?] = own.map { column in
-                    column.map { Column(left: move($0.left), right: move($0.right), isNumeric: $0.isNumeric) }
+                    column.map {
+                        Column(
+                            left: move($0.left), right: move($0.right), isNumeric: $0.isNumeric, isSparse: $0.isSparse)
+                    }
                 }
                 let partners: [Int?] = Alignment.partners(own.count, columns.count) { cost(moved[$0], columns[$1]) }
                 let costs: [Float] = zip(moved, partners).compactMap { own, partner in
@@ -147,6 +154,8 @@ struct Register {
         let (left, right): (Double, Double) = (one.left - other.left, one.right - other.right)
         let distance = Float(min(abs(left), abs(right), abs(left + right) / 2) / wordHeight / Self.unitDistance)
         let overlaps: Bool = one.left < other.right && other.left < one.right
-        return min(distance, overlaps ? Self.costs.overlap : 3) + (one.isNumeric == other.isNumeric ? 0 : 0.5)
+        let cost: Float =
+            min(distance, overlaps ? Self.costs.overlap : 3) + (one.isNumeric == other.isNumeric ? 0 : 0.5)
+        return one.isSparse || other.isSparse ? min(cost, Self.costs.unknown) : cost
     }
 }

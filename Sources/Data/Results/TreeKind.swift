@@ -235,9 +235,13 @@ package enum TreeKind: String, CaseIterable, Sendable {
 }
 
 extension JobResult {
-    /// The fallback engines whose text it has.
+    /// Where its text is from, if not from its own engine.
     fileprivate var otherEngines: [String] {
-        Set(pages.flatMap(\.notes.readings).filter(\.isKept).map(\.reader)).sorted()
+        let names: [PageNotes.TextOrigin?: String] = [
+            .extracted: "PDF text", .mixed: "PDF text", .kept: "existing OCR", .existing: "existing OCR",
+        ]
+        let readers: [String] = pages.flatMap(\.notes.readings).filter(\.isKept).map(\.reader)
+        return Set(readers + pages.compactMap { names[$0.notes.textOrigin] }).sorted()
     }
 }
 

@@ -13,7 +13,7 @@ const TYPING_PAUSE = 300;
 const SLOW = 2_000;
 const STATES = ["pending", "done", "failed", "cancelled"];
 /** Formats of one document, with their file extensions. */
-const EXTENSIONS = { text: "txt", markdown: "md", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
+const EXTENSIONS = { text: "txt", markdown: "md", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", page: "page.xml", tsv: "tsv" };
 
 /** Whether a batch with these outputs is sure to give searchable PDFs. Others need their originals to be still there. @param {string[]} outputs */
 export const hasPDF = (outputs) => outputs.includes("pdf") || outputs.includes("pdf-layer");

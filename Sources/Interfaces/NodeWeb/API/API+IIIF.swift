@@ -11,6 +11,7 @@ import Results
 import SystemSupport
 
 extension API {
+    private static let mediaType: String = "application/ld+json"
     private static let hitsPerPage: Int = 500
     private static let searchContext: String = "http://iiif.io/api/search/1/context.json"
 
@@ -33,12 +34,12 @@ extension API {
             Route(
                 method: .get, path: "/v1/iiif/{scope}/{name}/manifest", name: "getManifest",
                 summary: "Get the IIIF manifest of a file, of its folder or of a batch.", role: .reading,
-                parameters: document, reply: .media(["application/json"]), handle: { try await manifest($0) }),
+                parameters: document, reply: .media([Self.mediaType]), handle: { try await manifest($0) }),
             Route(
                 method: .get, path: "/v1/iiif/{scope}/{name}/search", name: "searchManifest",
                 summary: "Search the pages of a manifest with IIIF Content Search 1.", role: .reading,
                 parameters: document + search + Self.ignoredFilters.map { .optional($0, .text(), "Ignored.") },
-                reply: .media(["application/json"]), handle: { try await searchWithin($0) }),
+                reply: .media([Self.mediaType]), handle: { try await searchWithin($0) }),
             // Only manifests lead to these. The image is a service of level 0, because viewers send no token for a plain one.
             Route(
                 method: .get, path: "\(pagePath)/{part}", role: .reading,
@@ -89,9 +90,9 @@ extension API {
             ("@type", .text("SearchService1")),
             ("profile", .text("http://iiif.io/api/search/1/search")),
         ])
-        return IIIFCanvas.manifest(
-            id: url + "/manifest", of: document.name, canvases: canvases, more: [("service", .array([service]))]
-        ).response()
+        let manifest: JSONValue = IIIFCanvas.manifest(
+            id: url + "/manifest", of: document.name, canvases: canvases, more: [("service", .array([service]))])
+        return Response(manifest.bytes, type: Self.mediaType)
     }
 
     private static func canvas(_ job: String, page: Int, in batch: String, base: String) -> String {
@@ -133,7 +134,7 @@ extension API {
                 $1 == page ? make($0) : []
             } : await BlockingQueue("iiif").run { make(record) }
         guard let bytes = found.first else { throw OperationError.notFound("the job has no text for page \(page)") }
-        return Response(bytes, type: part == "alto" ? "application/xml" : "application/json")
+        return Response(bytes, type: part == "alto" ? "application/xml" : Self.mediaType)
     }
 
     private func searchWithin(_ call: Call) async throws -> Response {
@@ -177,8 +178,8 @@ extension API {
             ("within", within), ("startIndex", JSONValue((number - 1) * Self.hitsPerPage)),
             ("resources", .array(resources)), ("hits", .array(hits)),
         ]
-        return JSONValue.object(members + (number < last ? [("next", .text(list + String(number + 1)))] : []))
-            .response()
+        let next: [(String, JSONValue)] = number < last ? [("next", .text(list + String(number + 1)))] : []
+        return Response(JSONValue.object(members + next).bytes, type: Self.mediaType)
     }
 }
 

@@ -101,9 +101,9 @@ extension Call {
     /// Not errors, because the schema allows these parameters with every format.
     var styleWarnings: [String] {
         let formats: KeyValuePairs<String, [String]> = [
-            "omit_running_heads": ["markdown"], "excel": ["tables", "csv"],
+            "omit_running_heads": ["markdown"], "excel": ["tables", "csv"], "base_url": ["iiif"], "image_url": ["iiif"],
         ]
-        return formats.filter { flag($0) && !$1.contains(text("format") ?? "") }
+        return formats.filter { text($0) ?? "false" != "false" && !$1.contains(text("format") ?? "") }
             .map { "\($0) has no effect without format=\($1.joined(separator: " or "))" }
     }
 

@@ -237,7 +237,7 @@ extension TreeKind {
         guard let result = record.result, result.isWhole, !isAvailable(in: result) else { return }
         let names: String = (result.outputs.map(\.kind.rawValue) + ["text"]).sorted().joined(separator: ", ")
         throw OperationError(
-            "the batch \(record.batch) has no \(rawValue): its results have \(names)",
+            "the batch \(record.batch) has no \(self == .page ? "PAGE XML" : rawValue): its results have \(names)",
             hint: "results of releases up to 0.4 have only the outputs that were asked for; submit to a new batch",
             kind: .refused)
     }

@@ -125,7 +125,7 @@ package final class SingleDocument {
         guard format != .page || pageCount == 1 else {
             throw OperationError.refused(
                 "several-pages", "a PAGE file holds one page, but the file has \(pageCount)",
-                hint: "export its batch with format=page")
+                hint: "use format=alto, or export a batch with format=page")
         }
         if let stream {
             try stream.finish()
