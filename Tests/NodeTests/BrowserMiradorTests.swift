@@ -44,7 +44,7 @@ struct BrowserMiradorTests {
         #expect(
             node.command("submit", scan, "--batch", "boxes", "--rotate-pages", "--coordinates", "source").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
-        let line = try #require(node.command("show", scan, "--batch", "boxes", "--format", "words").lines.first)
+        let line: String = node.command("show", scan, "--batch", "boxes", "--format", "words").output
         let words = try #require(try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [[String: Any]])
         let box = try #require(words.first { $0["text"] as? String == "Friday" }?["box"] as? [Double])
         let token = try String(contentsOfFile: node.dataDirectory + "/http.tokens", encoding: .utf8)
