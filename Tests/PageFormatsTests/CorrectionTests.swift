@@ -101,6 +101,7 @@ struct CorrectionTests {
         var geometry = PageGeometry(width: 800, height: 1_200)
         geometry.file.follow(change)
         var second = Edited(page, geometry: geometry)
+        second.random = first.random
         second.take(first.result.corrections)
         #expect(second.text == "Nowak\nJan\n1871\nSikora\nAnn\n1873\n")
         try second.apply([.set(line: 2, text: "1870")])

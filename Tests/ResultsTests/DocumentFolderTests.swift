@@ -125,7 +125,11 @@ import Testing
         try "the".write(toFile: scratch.path + "/a.png.txt", atomically: true, encoding: .utf8)
         #expect(try run(scratch, [record("/scans/a.png", "teh")]) == 0)
         #expect(scratch.text("a.png.txt") == "the")
-        try run(scratch, [record("/scans/a.png", "another page")])
+        try run(scratch, [record("/scans/a.png", "tha")])
+        #expect(scratch.names == ["a.png.txt"] && scratch.text("a.png.txt") == "the")
+        var other = record("/scans/a.png", "another page")
+        other.result?.sourceSHA256[0] = 2
+        try run(scratch, [other])
         #expect(scratch.text("a.png.txt") == "another page" && scratch.text("a.png.txt~") == "the")
     }
 

@@ -99,7 +99,7 @@ package struct SourceList: Sendable {
 
 /// How pages are to be recognised. What is left out is the batch's or the node's to decide.
 package struct RecognitionRequest: Sendable {
-    package let language: String?
+    package var language: String?
     /// By the names of `Profile.options`.
     package var options: [String: String]
 

@@ -33,7 +33,7 @@ package struct ShowCommand: AsyncParsableCommand {
     @Option(
         name: OptionNames.all("--format"),
         help: ArgumentHelp(
-            "Print the document instead: text, markdown or tables, or hocr, alto, tsv, words or pdf if the batch has that output.",
+            "Print the document instead: text, markdown, tables, hocr, alto, page, tsv, words or pdf.",
             valueName: "format"))
     package var format: String?
 
