@@ -30,7 +30,7 @@ def measure(cluster: Cluster, report: Report, records: int) -> None:
 
     def call(method: str, path: str, body: dict[str, str] | None = None) -> Any:
         request = urllib.request.Request(
-            f"http://127.0.0.1:{port}/v1/{path}", body and json.dumps(body).encode() or None,
+            f"http://127.0.0.1:{port}/v1/{path}", json.dumps(body).encode() if body else None,
             {"Content-Type": "application/json"} if body else {}, method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=300) as response:
             return json.load(response)

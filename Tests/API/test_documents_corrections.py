@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import subprocess
 import unittest
 from pathlib import Path
+from typing import Any, ClassVar
 
 from api_nodes import Node, command, scratch
 from documents import archive, image, tool, typeset
@@ -12,22 +14,24 @@ from documents import archive, image, tool, typeset
 FIRST, SECOND = "The register lists the anchor today", "and nothing else of value"
 
 
-def text_of(document):
+def text_of(document: Path) -> str:
     return " ".join(tool("pdftotext", "-", "-", given=document.read_bytes()).decode().split())
 
 
-def edit(path, old, new):
+def edit(path: Path, old: str, new: str) -> None:
     text = path.read_text()
     assert old in text, text
     path.write_text(text.replace(old, new))
 
 
 class Corrections(unittest.TestCase):
+    node: ClassVar[Node]
+
     @classmethod
-    def setUpClass(cls):
+    def setUpClass(cls) -> None:
         cls.node = Node(scratch(cls.addClassCleanup) / "one", cls.addClassCleanup, has_tokens=True)
 
-    def submit(self, files, *flags):
+    def submit(self, files: dict[str, bytes], *flags: str) -> None:
         self.folder, self.batch = (scratch(self.addCleanup), ("--batch", self._testMethodName))
         for name, content in files.items():
             (self.folder / "scans" / name).parent.mkdir(parents=True, exist_ok=True)
@@ -37,24 +41,24 @@ class Corrections(unittest.TestCase):
         self.job = self.rows()[0]["job"]
         self.lines = f"/v1/jobs/{self.job}/pages/1/lines"
 
-    def rows(self):
+    def rows(self) -> list[Any]:
         return [json.loads(line) for line in self.node.run("export", *self.batch).splitlines()]
 
-    def text(self):
-        return self.rows()[0]["text"].strip().splitlines()
+    def text(self) -> list[str]:
+        return str(self.rows()[0]["text"]).strip().splitlines()
 
-    def export(self, kind, name=None):
+    def export(self, kind: str, name: str | None = None) -> tuple[Path, list[Path]]:
         folder = self.folder / (name or kind)
         self.node.run("export", *self.batch, "--format", kind, "-o", folder)
         return folder, sorted(path for path in folder.rglob("*.*.*") if path.is_file())
 
-    def correct(self, *words):
+    def correct(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
         return command("correct", *self.batch, *words, "--data-dir", self.node.data, cwd=self.folder)
 
-    def finds(self, word):
+    def finds(self, word: str) -> bool:
         return bool(self.node.json("GET", "/v1/search", params={"q": word, "batch": self.batch[1]})["items"])
 
-    def test_edited_text_reaches_search_and_every_format(self):
+    def test_edited_text_reaches_search_and_every_format(self) -> None:
         self.submit({"a.png": image("anchor"), "box/a.png": image("barrel")}, "--outputs", "hocr,pdf")
         before = self.node.json("GET", self.lines)["lines"]
         folder, files = self.export("text")
@@ -72,7 +76,7 @@ class Corrections(unittest.TestCase):
         self.assertEqual(self.correct("--restore", self.job).returncode, 0)
         self.assertEqual((self.text(), self.finds("Kowalski")), ([FIRST, SECOND], False))
 
-    def test_copies_of_one_export_do_not_undo_each_other(self):
+    def test_copies_of_one_export_do_not_undo_each_other(self) -> None:
         self.submit({"a.png": image("anchor")})
         copies = [self.export(kind, f"{kind}{n}") for n, kind in enumerate(("text", "alto", "page"))]
         edit(copies[0][1][0], "anchor", "Nowak")
@@ -83,7 +87,7 @@ class Corrections(unittest.TestCase):
         self.assertIn("replaces the correction", messages[2])
         self.assertEqual(self.node.json("GET", self.lines)["lines"][0]["earlier"], [FIRST.replace("anchor", "Nowak")])
 
-    def test_unusable_files_are_named_and_the_others_saved(self):
+    def test_unusable_files_are_named_and_the_others_saved(self) -> None:
         self.submit(
             {"a.png": image("anchor"), "b.png": image("barrel"), "c.png": image("cargo"), "d.png": image("keel")}
         )
@@ -99,7 +103,7 @@ class Corrections(unittest.TestCase):
             self.assertIn(name, ran.stderr)
         self.assertEqual(["corrections" in row for row in self.rows()], [True, False, False, False])
 
-    def test_a_page_of_a_split_file(self):
+    def test_a_page_of_a_split_file(self) -> None:
         self.submit({"book.zip": archive({f"{number}.png": image("anchor") for number in range(9)})})
         _, files = self.export("text")
         pages = files[0].read_text().split("\f")
@@ -111,7 +115,7 @@ class Corrections(unittest.TestCase):
         pages = self.export("text", "again")[1][0].read_text().split("\f")
         self.assertEqual([page.split()[4] for page in pages], ["anchor"] * 5 + ["Nowak", "anchor", "anchor", "Sikora"])
 
-    def test_http_needs_an_operator_and_the_present_text(self):
+    def test_http_needs_an_operator_and_the_present_text(self) -> None:
         self.submit({"a.pdf": typeset("anchor")})
         reader = {"Authorization": f"Bearer {self.node.tokens['read']}"}
         self.assertEqual(self.node.call("GET", self.lines, headers=reader).status_code, 200)
@@ -130,7 +134,7 @@ class Corrections(unittest.TestCase):
         self.node.json("PUT", self.lines + "/2", json={"text": "", "seen": f"{SECOND} at all"})
         self.assertEqual(self.text(), ["one", "second", "third"])
 
-    def test_corrections_survive_reruns_and_a_backup(self):
+    def test_corrections_survive_reruns_and_a_backup(self) -> None:
         self.submit({"a.png": image("anchor")})
         self.node.json("PUT", self.lines + "/1", json={"text": "The register lists Nowak today"})
         self.node.run("redo", *self.batch, "--below-confidence", "100", "--quality", "better")
@@ -144,7 +148,7 @@ class Corrections(unittest.TestCase):
         self.node.json("POST", f"/v1/jobs/{self.rows()[0]['job']}/pages/1/lines/1/restore", json={})
         self.assertIn("anchor", self.text()[0])
 
-    def test_a_replaced_scan_keeps_and_reports_its_corrections(self):
+    def test_a_replaced_scan_keeps_and_reports_its_corrections(self) -> None:
         self.submit({"a.png": image("anchor")})
         self.node.json("PUT", self.lines + "/1", json={"text": "The register lists Nowak today"})
         self.node.json("PUT", self.lines + "/2", json={"text": "and nothing else"})
@@ -158,7 +162,7 @@ class Corrections(unittest.TestCase):
         self.assertRegex(self.node.run("show", self.job), "not applied .*Nowak")
         self.assertIn("correction is kept", self.node.run("jobs", *self.batch, "--below-accuracy", "90"))
 
-    def test_an_identical_scan_in_another_batch_has_no_corrections(self):
+    def test_an_identical_scan_in_another_batch_has_no_corrections(self) -> None:
         self.submit({"a.png": image("jetty")})
         self.node.json("PUT", self.lines + "/1", json={"text": "private"})
         self.batch = ("--batch", "other")
@@ -168,13 +172,13 @@ class Corrections(unittest.TestCase):
 
 
 class EditedFolder(unittest.TestCase):
-    def test_a_rerun_carries_an_edit_and_never_replaces_it(self):
+    def test_a_rerun_carries_an_edit_and_never_replaces_it(self) -> None:
         folder = scratch(self.addCleanup)
         (folder / "scans").mkdir()
         (folder / "scans/a.png").write_bytes(image("anchor"))
         text, document = Path(folder, "out/a.png.txt"), Path(folder, "out/a.png.pdf")
 
-        def run(*flags):
+        def run(*flags: str) -> None:
             words = ("run", "scans", "--to", "out", "--format", "text,pdf", "-j", "1", *flags)
             ran = command(*words, cwd=folder, XDG_STATE_HOME=str(folder / "state"))
             self.assertEqual(ran.returncode, 0, ran.stderr)

@@ -197,7 +197,7 @@ class ExistingOCRTests(DocumentTest):
             self.assertIsNone(rows[-1].get("remark"))
 
     def test_the_ocr_of_another_cut_gets_the_boxes_of_this_image(self) -> None:
-        moved = [[(text, (a + 900, b + 700, c + 900, d + 700)) for text, (a, b, c, d) in line] for line in words()]
+        moved: Words = [[(text, (a + 900, b + 700, c + 900, d + 700)) for text, (a, b, c, d) in x] for x in words()]
         self.pairs(alto(moved, (2000, 3000)))
         self.ocr("run", "in", "--to", "out", "--format", "words")
         third = json.loads(next((self.folder / "out").glob("0.*json*")).read_text())[2]

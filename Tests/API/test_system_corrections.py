@@ -12,12 +12,12 @@ from documents import WORDS, archive, image, tool
 from unusual_typeface import missed_words, write_pages
 
 
-def lines(job, page=1):
+def lines(job: str, page: int = 1) -> str:
     return f"/v1/jobs/{job}/pages/{page}/lines"
 
 
 class CorrectionsInACluster(unittest.TestCase):
-    def test_two_people_win_and_a_lost_node_loses_nothing(self):
+    def test_two_people_win_and_a_lost_node_loses_nothing(self) -> None:
         folder = scratch(self.addCleanup)
         nodes = [Node(folder / "n0", self.addCleanup)]
         nodes += [Node(folder / name, self.addCleanup, seed=nodes[0]) for name in ("n1", "n2")]
@@ -25,7 +25,7 @@ class CorrectionsInACluster(unittest.TestCase):
         jobs = [nodes[0].upload("b", f"{word}.png", image(word)) for word in WORDS[:4]]
         nodes[0].final("/v1/batches/b")
 
-        def correct(number):
+        def correct(number: int) -> None:
             for job in jobs:
                 nodes[number].json("PUT", f"{lines(job)}/{number}", json={"text": f"line {number}"})
 
@@ -34,12 +34,12 @@ class CorrectionsInACluster(unittest.TestCase):
         nodes[1].kill()
         export = ("export", "--batch", "b", "--data-dir", nodes[0].data)
 
-        def texts():
+        def texts() -> list[str]:
             return [json.loads(row)["text"] for row in command(*export, cwd=folder).stdout.splitlines()]
 
         until("every page has both corrections", lambda: texts() == ["line 1\nline 2\n"] * len(jobs))
 
-    def test_a_new_cluster_resumes_corrections_from_the_sink(self):
+    def test_a_new_cluster_resumes_corrections_from_the_sink(self) -> None:
         folder = scratch(self.addCleanup)
         (folder / "sink").mkdir()
         (folder / "book.zip").write_bytes(archive({f"{n}.png": image(word) for n, word in enumerate(WORDS[:9])}))
@@ -60,7 +60,7 @@ class CorrectionsInACluster(unittest.TestCase):
         layer = tool("pdftotext", next((folder / "sink").rglob("*.pdf")), "-").decode()
         self.assertEqual([re.findall(r"Nowak (\w+)", found) for found in (text, layer)], [["second", "first"]] * 2)
 
-    def test_review_correct_adapt_redo(self):
+    def test_review_correct_adapt_redo(self) -> None:
         folder = scratch(self.addCleanup)
         node = Node(folder, self.addCleanup, f'[ocr]\nmodel_dir = "{folder}/models"\n')
         write_pages(folder / "scans", folder / "edited", range(4))

@@ -65,7 +65,7 @@ export async function edit(element, page, wanted, close) {
   const save = async (confirms = false) => {
     if (field.readOnly) return false;
     if (field.value === (isNew ? "" : lines[index].text) && (isNew || !confirms)) return true;
-    return send(isNew ? "/insert" : "", { text: field.value });
+    return await send(isNew ? "/insert" : "", { text: field.value });
   };
 
   /** @param {number | (() => number)} to @param {{adds?: boolean, confirms?: boolean}} [how] */
