@@ -33,6 +33,11 @@ MAX_BYTES = 2 << 20
 DAMAGED = SCAN[:40]
 
 
+def filled(path: str) -> str:
+    """A path of the OpenAPI document with valid arguments, which name nothing that exists."""
+    return path.format(batch="absent", id="0" * 32, page=1, line=1, scope="batch", name="absent")
+
+
 class OneNode(APITest):
     folder: Path
     node: Node
@@ -145,7 +150,7 @@ class OneNode(APITest):
 
     def test_a_route_without_a_body_ignores_no_arguments_in_one(self) -> None:
         for path, methods in self.node.json("GET", "/openapi.json")["paths"].items():
-            target = path.format(batch="absent", id="0" * 32)
+            target = filled(path)
             if "post" in methods and "requestBody" not in methods["post"]:
                 self.assert_problem(self.node.call("POST", target, json={"failed": True}), 400, "no body")
                 self.assert_problem(self.node.call("POST", target, json={}), 404)
@@ -257,7 +262,7 @@ class OneNode(APITest):
     def test_no_route_ignores_an_unknown_parameter(self) -> None:
         for path, methods in self.node.json("GET", "/openapi.json")["paths"].items():
             for method in methods if path.startswith("/v1/") else ():
-                response = self.node.call(method, path.format(batch="none", id="0" * 32) + "?colour=1")
+                response = self.node.call(method, filled(path) + "?colour=1")
                 self.assert_problem(response, 400, "colour")
 
     def test_only_a_whole_batch_is_exported_unless_the_caller_accepts_less(self) -> None:

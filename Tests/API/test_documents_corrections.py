@@ -87,6 +87,23 @@ class Corrections(unittest.TestCase):
         self.assertIn("replaces the correction", messages[2])
         self.assertEqual(self.node.json("GET", self.lines)["lines"][0]["earlier"], [FIRST.replace("anchor", "Nowak")])
 
+    def test_the_page_export_of_a_sideways_scan(self) -> None:
+        self.submit({"a.png": image("anchor", page="/Rotate 90")}, "--quality", "auto")
+        folder, files = self.export("page")
+        edit(files[0], "anchor", "Nowak")
+        self.assertEqual(self.correct(folder).stdout, "1 line corrected on 1 page; 1 file read\n")
+        self.assertEqual(self.text(), [FIRST.replace("anchor", "Nowak"), SECOND])
+
+    def test_an_export_of_an_earlier_reading_does_not_bring_it_back(self) -> None:
+        self.submit({"a.png": image("anchor"), "b.png": image("barrel")}, "--language", "heb")
+        folder, files = self.export("text")
+        files[1].write_text(files[1].read_text() + "Nowak\n")
+        self.node.run("relabel", *self.batch, "--redo", "--language", "eng", "--match", "*")
+        self.node.run("wait", *self.batch)
+        ran = self.correct(folder)
+        self.assertRegex(ran.stderr, r"^error: \S*b.png.txt: its scan has been read again")
+        self.assertEqual((ran.returncode, ["corrections" in row for row in self.rows()]), (1, [False, False]))
+
     def test_unusable_files_are_named_and_the_others_saved(self) -> None:
         self.submit(
             {"a.png": image("anchor"), "b.png": image("barrel"), "c.png": image("cargo"), "d.png": image("keel")}
@@ -139,10 +156,10 @@ class Corrections(unittest.TestCase):
         self.node.json("PUT", self.lines + "/1", json={"text": "The register lists Nowak today"})
         self.node.run("redo", *self.batch, "--below-confidence", "100", "--quality", "better")
         self.node.run("wait", *self.batch)
-        self.node.run("relabel", *self.batch, "--redo", "--language", "deu", "*")
+        self.node.run("relabel", *self.batch, "--redo", "--language", "deu", "--match", "*")
         self.node.run("wait", *self.batch)
         self.assertEqual((self.rows()[0]["language"], self.text()[0]), ("deu", "The register lists Nowak today"))
-        self.node.run("backup", *self.batch, "-o", self.folder / "backup")
+        self.node.run("backup", *self.batch, self.folder / "backup")
         self.node.run("batch", "rm", self.batch[1], "--yes")
         self.node.run("restore", self.folder / "backup")
         self.node.json("POST", f"/v1/jobs/{self.rows()[0]['job']}/pages/1/lines/1/restore", json={})
@@ -178,8 +195,10 @@ class EditedFolder(unittest.TestCase):
         (folder / "scans/a.png").write_bytes(image("anchor"))
         text, document = Path(folder, "out/a.png.txt"), Path(folder, "out/a.png.pdf")
 
+        source = "scans"
+
         def run(*flags: str) -> None:
-            words = ("run", "scans", "--to", "out", "--format", "text,pdf", "-j", "1", *flags)
+            words = ("run", source, "--to", "out", "--format", "text,pdf", "-j", "1", *flags)
             ran = command(*words, cwd=folder, XDG_STATE_HOME=str(folder / "state"))
             self.assertEqual(ran.returncode, 0, ran.stderr)
 
@@ -189,6 +208,10 @@ class EditedFolder(unittest.TestCase):
         for flags in ((), ("--psm", "6")):
             run(*flags)
             self.assertEqual((text.read_text(), "the Nowak today" in text_of(document)), (edited, True), flags)
+        source = "moved"
+        (folder / "scans").rename(folder / source)
+        run()
+        self.assertIn("the Nowak today", text_of(document))
         edit(text, "Nowak", "anchor")
         run()
         self.assertIn("the anchor today", text_of(document))

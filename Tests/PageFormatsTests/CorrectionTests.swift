@@ -118,11 +118,12 @@ struct CorrectionTests {
         #expect(first.text == wanted && second.text == wanted)
     }
 
-    @Test func `edited rows stay in the cells of their table`() throws {
+    @Test(arguments: [60, 18])
+    func `edited rows stay in the cells of their table`(pitch: Int) throws {
         var page = Page(text: "Nowak\tJan\t1871\nSikora\t\t1873\nWilk\t1875\t\n", source: .tesseract)
         (page.width, page.height) = (800, 1_200)
         for (index, own) in page.regions[0].paragraphs.enumerated() {
-            let (left, top) = (Double(200 * (own.cell?.column ?? 0)), Double(60 * (own.cell?.row ?? 0)))
+            let (left, top) = (Double(200 * (own.cell?.column ?? 0)), Double(100 + pitch * (own.cell?.row ?? 0)))
             let box = PageBox(left: left, top: top, right: left + 90, bottom: top + 20)
             page.regions[0].paragraphs[index].lines = own.lines.map {
                 Line(words: $0.words.spread(over: box), level: box)
@@ -130,7 +131,7 @@ struct CorrectionTests {
         }
         page.tidy()
         var edited = Edited(page)
-        let wanted = "Nowak\tJan\t1871\nMazur\tEwa\t1872\nSikora\tAnna\t1873\nWilk\t\t1875\n"
+        let wanted = "Births\n\nNowak\tJan\t1871\nMazur\tEwa\t1872\nSikora\tAnna\t1873\nWilk\t\t1875\n"
         try edited.edit(to: wanted)
         #expect(edited.text == wanted)
     }

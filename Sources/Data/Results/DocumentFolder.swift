@@ -159,12 +159,13 @@ package final class DocumentFolder {
 
     /// The paths of the texts that a user has edited, by their sources. Reads the texts.
     ///
-    /// - Parameter isWanted: selects sources.
-    package func editedTexts(where isWanted: (SourceReference) -> Bool) -> [SourceReference: [UInt8]] {
+    /// - Parameter isWanted: selects paths.
+    package func editedTexts(where isWanted: ([UInt8]) -> Bool) -> [SourceReference: [UInt8]] {
         var paths: [SourceReference: [UInt8]] = [:]
-        for (document, origin) in origins.byDocument where FolderTexts.isText(document) && isWanted(origin.source) {
-            guard isEdited(document, digest: Self.digest(of: document, in: root)) else { continue }
-            paths[origin.source] = path + [Self.slash] + document
+        for (document, origin) in origins.byDocument where FolderTexts.isText(document) {
+            let whole: [UInt8] = path + [Self.slash] + document
+            guard isWanted(whole), isEdited(document, digest: Self.digest(of: document, in: root)) else { continue }
+            paths[origin.source] = whole
         }
         return paths
     }

@@ -64,6 +64,8 @@ final class TreeIndex {
         }
         if let result = record.result {
             members += [("pages", JSONValue(result.pages.count)), ("blank", .bool(result.isEmpty))]
+            members.append(("reading", .text(result.readingID)))
+            if !result.corrections.isEmpty { members.append(("corrected", .bool(true))) }
             if let damage = result.damage(firstPage: record.page ?? 1) { members.append(("damage", .text(damage))) }
             if result.unreadPageCount > 0 { members.append(("unread_pages", JSONValue(result.unreadPageCount))) }
         }
@@ -138,6 +140,16 @@ final class TreeIndex {
         if let text = String(validating: relative, as: UTF8.self) { return text }
         let encoded = SourceReference(bytes: [UInt8(ascii: "/")] + relative).text
         return String(encoded.dropFirst("file:///".count))
+    }
+}
+
+extension JobResult {
+    /// Changes when the machine's reading does, and not with corrections. It needs no texts.
+    package var readingID: String {
+        let hash: UInt64 = recognised.pages.reduce(scan) { hash, page in
+            InventoryHash.of(hash, UInt64(page.wordCount) << 32 | UInt64((page.confidence ?? 0).bitPattern))
+        }
+        return String(hash, radix: 16)
     }
 }
 

@@ -22,6 +22,9 @@ extension OperationContext {
     package func correct(_ paths: [[UInt8]], in batch: String, isForced: Bool) async throws -> CorrectionReport {
         let queue = BlockingQueue("correct")
         let listed: (files: EditedFiles, report: CorrectionReport) = try await queue.run { try Self.list(paths) }
+        let exported: ExportedFiles = await queue.run {
+            listed.files.files.reduce(into: ExportedFiles()) { $0.readIndexes(above: $1.path.text) }
+        }
         return try await withNode { admin in
             let paired: EditedFiles = try await admin.jobs(JobQuery(batch: batch)) { lines in
                 var files: EditedFiles = listed.files
@@ -35,7 +38,10 @@ extension OperationContext {
             ) { files in
                 var report = CorrectionReport()
                 for file in files {
-                    do { report.add(try await Self.save(file, in: batch, isForced: isForced, queue, admin)) } catch {
+                    do {
+                        let entries: [ExportedFiles.Entry] = exported.entries[file.path.text] ?? []
+                        report.add(try await Self.save(file, entries, in: batch, isForced: isForced, queue, admin))
+                    } catch {
                         if Task.isCancelled || OperationError.isLostConnection(error) { throw error }
                         report.refuse(file.path.text, error)
                     }
@@ -79,7 +85,8 @@ extension OperationContext {
     }
 
     private static func save(
-        _ file: EditedFiles.File, in batch: String, isForced: Bool, _ queue: BlockingQueue, _ admin: AdminClient
+        _ file: EditedFiles.File, _ exported: [ExportedFiles.Entry], in batch: String, isForced: Bool,
+        _ queue: BlockingQueue, _ admin: AdminClient
     ) async throws -> CorrectionReport {
         guard let match = file.matches.first, file.matches.count == 1 else {
             let names: String = file.matches.map(\.source.text).joined(separator: " and ")
@@ -87,12 +94,23 @@ extension OperationContext {
                 file.matches.isEmpty ? "batch \(batch) has no scan of that name" : "it fits both \(names)",
                 hint: "keep the names and folders that an export without --join gives its files")
         }
+        let isUnedited: Bool = await queue.run { exported.match(file.path) }
+        // An export of corrected text may be all that is left of its corrections.
+        if isUnedited, exported.first?.job == match.job, !exported.contains(where: { $0.corrected == true }) {
+            return CorrectionReport(fileCount: 1)
+        }
         let transcription: Transcription = try await queue.run { try Transcription(path: file.path.bytes) }
         guard !transcription.isGuessed else { throw OperationError("it is not UTF-8", hint: "save it as UTF-8") }
         let jobs: [EditableJob] = try await admin.editableJobs(of: JobTarget(id: match.job), in: batch, page: file.page)
         guard let first = jobs.first, file.page.map({ page in first.pages.contains { $0.number == page } }) ?? true
         else {
             throw OperationError("its scan has no recognised text there", hint: "see `node show \(match.job)`")
+        }
+        if exported.predate(jobs), !isForced {
+            guard !isUnedited else { return CorrectionReport(fileCount: 1) }
+            throw OperationError(
+                "its scan has been read again since the export, so your edits cannot be told from the earlier reading",
+                hint: "repeat them in a new export, or add --force to take the whole text of this file")
         }
         let document = EditedDocument(name: file.path.text, transcription: transcription, isForced: isForced)
         return try await document.save(

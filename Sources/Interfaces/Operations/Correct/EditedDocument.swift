@@ -89,13 +89,20 @@ struct EditedDocument: Sendable {
             edits += edited.outdated.map { .set(line: $0, text: $1 == page.lines[$0].recognised ? nil : $1) }
         } else {
             for (line, _) in edited.outdated {
-                warn(line, "the file has an earlier text, so the correction \"\(page.lines[line].text)\" stays")
+                warn(
+                    line,
+                    "the file has an earlier text, so the correction \"\(page.lines[line].text)\" stays; `node correct --restore` undoes it"
+                )
             }
             for case .set(let line, _) in edits where page.lines[line].isCorrected {
                 warn(
                     line, "this replaces the correction \"\(page.lines[line].text)\", which stays in the line's history"
                 )
             }
+        }
+        let deleted: Int = edits.count { if case .set(_, "") = $0 { true } else { false } }
+        if deleted > 0 {
+            report.warnings.append(HumanText.printable("\(name), page \(page.number): deleted lines: \(deleted)"))
         }
         report.lineCount += edits.count
         if !edits.isEmpty { report.pageCount += 1 }

@@ -19,17 +19,16 @@ struct RunEdits: Sendable {
         if paths[record.document] != nil { rows[record.document, default: []].append(record) }
     }
 
-    /// Saves the edits of the files that still belong to their scans.
+    /// Saves the edits of the files that have rows.
     ///
     /// - Parameters:
-    ///   - remaining: the edited files after the pass.
     ///   - isOnlyCopy: see `EditedDocument.isOnlyCopy`.
     ///   - admin: has the batch.
-    func save(_ remaining: [SourceReference: [UInt8]], isOnlyCopy: Bool, _ admin: AdminClient) async throws
+    func save(isOnlyCopy: Bool, _ admin: AdminClient) async throws
         -> CorrectionReport
     {
         var report = CorrectionReport()
-        for (source, path) in remaining.sorted(by: { $0.key < $1.key }) {
+        for (source, path) in paths.sorted(by: { $0.key < $1.key }) {
             guard let rows = rows[source] else { continue }
             let name: String = SourceReference(bytes: path).text
             do {
@@ -47,7 +46,14 @@ struct RunEdits: Sendable {
                 report.add(try await document.save(to: jobs, pageCount: count, admin))
             } catch {
                 if Task.isCancelled || OperationError.isLostConnection(error) { throw error }
-                report.refuse(name, error)
+                guard OperationError(from: error).code == "no-page-model" else {
+                    report.refuse(name, error)
+                    continue
+                }
+                report.warnings.append(
+                    HumanText.printable(
+                        "the edits of \(name) do not reach its other formats, because a release up to 0.4 read the scan; "
+                            + "delete the state of the run to read it again"))
             }
         }
         return report

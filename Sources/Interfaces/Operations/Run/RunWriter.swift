@@ -206,19 +206,23 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// - Parameter isOnlyCopy: see `EditedDocument.isOnlyCopy`.
     func carryEdits(_ admin: AdminClient, batch: String, isOnlyCopy: Bool) async throws -> CorrectionReport {
         guard case .folder = target else { return CorrectionReport() }
-        func edited(among earlier: [SourceReference: [UInt8]]?) async -> [SourceReference: [UInt8]] {
+        func edited(among earlier: Set<[UInt8]>?) async -> [SourceReference: [UInt8]] {
             await BlockingQueue("run-edits").run { [unowned self] in
                 guard case .folder(let folder) = target else { return [:] }
-                return folder.editedTexts { earlier == nil || earlier?[$0] != nil }
+                return folder.editedTexts { earlier?.contains($0) ?? true }
             }
         }
-        let paths: [SourceReference: [UInt8]] = await edited(among: nil)
-        guard !paths.isEmpty else { return CorrectionReport() }
-        edits = RunEdits(paths)
-        _ = try await pass(admin, batch: batch, isLast: false)
-        // The pass has renamed the texts whose scans have changed.
-        return try await edits.take()?.save(await edited(among: paths), isOnlyCopy: isOnlyCopy, admin)
-            ?? CorrectionReport()
+        defer { edits = nil }
+        var paths: [SourceReference: [UInt8]] = await edited(among: nil)
+        while !paths.isEmpty {
+            edits = RunEdits(paths)
+            _ = try await pass(admin, batch: batch, isLast: false)
+            // A pass renames the texts whose scans have changed, and gives those of moved scans their new sources.
+            let remaining: [SourceReference: [UInt8]] = await edited(among: Set(paths.values))
+            if let edits, remaining == paths { return try await edits.save(isOnlyCopy: isOnlyCopy, admin) }
+            paths = remaining
+        }
+        return CorrectionReport()
     }
 
     /// Writes the pages to review beside the documents, unless there are none and never were any.

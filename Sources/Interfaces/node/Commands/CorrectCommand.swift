@@ -31,7 +31,7 @@ package struct CorrectCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Restore only this page.", valueName: "n"))
     package var page: Int?
 
-    @Flag(help: "Accept a file that lacks most of the text of its scan.")
+    @Flag(help: "Accept a file that lacks most of the text of its scan, or has an earlier reading of it.")
     package var force: Bool = false
 
     @Flag(help: "Print the result as JSON.")

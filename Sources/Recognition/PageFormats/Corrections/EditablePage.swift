@@ -59,17 +59,24 @@ package struct EditablePage: Sendable {
     private mutating func apply(_ current: [Correction]) {
         let machine: [Line] = stored.page.lines
         var entries: [EditableLine] = machine.map { EditableLine(text: $0.text, recognised: $0.text, box: $0.box) }
-        var changes: [(span: LineSpan, words: [Word], text: String?)] = []
+        var changes: [(span: LineSpan, words: [Word], text: String?, box: PageBox)] = []
         var (added, lost): ([EditableLine], [EditableLine]) = ([], [])
         // The latest comes first, and so wins its words.
         for correction in current.reversed() {
             let (box, text): (PageBox, String) = (stored.box(at: correction.corners), correction.text ?? "")
-            let spans: [LineSpan] = spans(of: correction, at: box, among: machine)
+            let found: [LineSpan] = spans(of: correction, at: box, among: machine)
+            // After a second pass, the box of a line may reach words that belong to the correction of the next one.
+            let free: [LineSpan] = found.filter { span in
+                !changes.contains {
+                    $0.span.overlaps(span) && 2 * abs($0.box.middle.y - box.middle.y) > min($0.box.height, box.height)
+                }
+            }
+            let spans: [LineSpan] = free.isEmpty ? found : free
             for span in spans { entries[span.line].corrections.append(correction) }
             if let rival = changes.first(where: { change in spans.contains(where: change.span.overlaps) }) {
                 for span in spans where rival.text != text { entries[span.line].hiddenIDs.append(correction.id) }
             } else if !spans.isEmpty {
-                changes += zip(spans, machine.words(of: text, over: spans, in: box)).map { ($0, $1, text) }
+                changes += zip(spans, machine.words(of: text, over: spans, in: box)).map { ($0, $1, text, box) }
             } else if let same = added.firstIndex(where: { $0.box == box }) {
                 added[same].corrections.append(correction)
                 if added[same].text != text { added[same].hiddenIDs.append(correction.id) }
@@ -77,7 +84,7 @@ package struct EditablePage: Sendable {
                 correction.recognised.isEmpty || correction.hasBox && hasBoxes
             {
                 added.append(EditableLine(text: text, recognised: "", box: box, corrections: [correction]))
-            } else if !text.isEmpty {
+            } else if !text.isEmpty || correction.scan != scan {
                 lost.append(
                     EditableLine(
                         text: "", recognised: "", box: box, corrections: [correction], hiddenIDs: [correction.id]))

@@ -94,8 +94,14 @@ package struct EditedPage: Sendable {
                 if let own = table.box(ofCells: { $0.column == column }) {
                     (box.left, box.right) = (own.left, own.right)
                 }
-                if beside != nil, let own = table.box(ofCells: { $0.row == cell.row }) {
+                let (own, next) = (table.box { $0.row == cell.row } ?? box, table.box { $0.row == cell.row + 1 })
+                if beside != nil {
                     (box.top, box.bottom) = (own.top, own.bottom)
+                } else if let next, box.bottom > next.top || box.top < own.bottom {
+                    // A box without height lies in neither of two rows that touch.
+                    let share = Double((group.firstIndex(of: line) ?? 0) + 1) / Double(group.count + 1)
+                    box.top = own.middle.y + share * (next.middle.y - own.middle.y)
+                    box.bottom = box.top
                 }
             }
             return (field.dropLast().map(\.text).joined(separator: " "), box)
@@ -109,7 +115,16 @@ package struct EditedPage: Sendable {
             self = EditedPage(page, text: layout.text)
             return
         }
-        let output: PagePlacement = page.stored.geometry.output
+        // PAGE files and those of other programs are in the pixels of the scan, whatever the batch's outputs are in.
+        let geometry: PageGeometry = page.stored.geometry
+        let own = EditedPage(page, layout: layout, in: geometry.output)
+        let other: EditedPage =
+            own.edits.isEmpty || geometry.file == geometry.output
+            ? own : EditedPage(page, layout: layout, in: geometry.file)
+        self = other.edits.count < own.edits.count ? other : own
+    }
+
+    private init(_ page: EditablePage, layout: Page, in output: PagePlacement) {
         let scale: PageMap = .scale(
             Double(layout.width) / Double(output.width), Double(layout.height) / Double(output.height))
         let own: [Line] = page.stored.page.lines.map { line in
@@ -143,7 +158,9 @@ package struct EditedPage: Sendable {
             func isSame(_ old: String) -> Bool {
                 Self.words(in: old).joined(separator: space) == new.joined(separator: space)
             }
-            let length = Double(line.text.count)
+            // A transcription leaves out the dots and rules that a machine reads.
+            let (before, after) = (line.text.filter(\.isAlphanumeric), text.filter(\.isAlphanumeric))
+            let length = Double(before.count)
             total += length
             if isSame(line.text) {
                 shared += length
@@ -151,11 +168,15 @@ package struct EditedPage: Sendable {
                 shared += length
                 outdated.append((index, text))
             } else {
-                shared += length * Alignment.similarity(Array(line.text.unicodeScalars), Array(text.unicodeScalars))
+                shared += length * Alignment.similarity(Array(before.unicodeScalars), Array(after.unicodeScalars))
                 edits.append(.set(line: index, text: text))
             }
         }
         edits += additions.map { .add(text: $0, box: $1) }
         if total > 0 { similarity = shared / total }
     }
+}
+
+extension Character {
+    fileprivate var isAlphanumeric: Bool { isLetter || isNumber }
 }

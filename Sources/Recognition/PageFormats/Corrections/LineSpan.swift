@@ -34,6 +34,8 @@ extension EditablePage {
         func whole(_ index: Int) -> LineSpan { LineSpan(line: index, words: lines[index].words.indices) }
         let isPlaced: Bool = correction.hasBox && hasBoxes
         if correction.scan != scan {
+            // The line may have been moved rather than deleted, and an added line fits no other scan.
+            guard correction.text != "" else { return [] }
             let reach: Double = isPlaced ? Self.greatestShift * Double(stored.page.height) : .infinity
             let same: [Int] = lines.indices.filter { texts.contains(lines[$0].text) && distance($0) <= reach }
             return same.min { distance($0) < distance($1) }.map { [whole($0)] } ?? []

@@ -6,6 +6,9 @@ extension Page {
     /// The size of a line in a page without boxes.
     private static let stackedSize: (width: Double, height: Double) = (1_000, 20)
 
+    /// A line above or below a table is no cell of it if it has this share of its width.
+    private static let headingShare: Double = 0.9
+
     /// The words that a person has typed.
     static func words(of text: String) -> [Word] { Page(text: text, source: .correction, confidence: 100).words }
 
@@ -44,7 +47,13 @@ extension Page {
             regions.append(Region(box: box, paragraphs: [Paragraph(lines: [line])]))
             return line
         }
-        if regions[nearest.region].kind == .table {
+        let table: Region? = regions[nearest.region].kind == .table ? regions[nearest.region] : nil
+        if let table, table.columnCount > 1, given.width > Self.headingShare * table.box.width,
+            given.middle.y <= table.box.top || given.middle.y >= table.box.bottom
+        {
+            let region = Region(box: box, paragraphs: [Paragraph(lines: [line])])
+            regions.insert(region, at: nearest.region + (given.middle.y <= table.box.top ? 0 : 1))
+        } else if table != nil {
             regions[nearest.region].insert(line, inCellAt: given)
         } else {
             let position: Int = nearest.line + (nearest.box.middle.y <= given.middle.y ? 1 : 0)
@@ -68,8 +77,10 @@ extension Region {
         let rows: [(row: Int, box: PageBox)] = Set(cells.map(\.row)).sorted().compactMap { row in
             box { $0.row == row }.map { (row, $0) }
         }
-        let holder: Int? = rows.filter { $0.box.top < y && y < $0.box.bottom }
-            .min { abs($0.box.middle.y - y) < abs($1.box.middle.y - y) }?.row
+        let holder: Int? = rows.filter {
+            given.height < 1 ? abs($0.box.middle.y - y) < 1 : $0.box.top < y && y < $0.box.bottom
+        }
+        .min { abs($0.box.middle.y - y) < abs($1.box.middle.y - y) }?.row
         let cell = Paragraph.Cell(
             row: holder ?? rows.last { $0.box.middle.y < y }.map { $0.row + 1 } ?? 0,
             column: cells.map(\.column).min { offset($0) < offset($1) } ?? 0)
