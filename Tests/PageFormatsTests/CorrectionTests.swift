@@ -118,6 +118,17 @@ struct CorrectionTests {
         #expect(first.text == wanted && second.text == wanted)
     }
 
+    @Test func `a typed line follows the line above it in the text, although another stands beside that`() throws {
+        var page = SamplePages.typed("Name\nSigned\n")
+        let box = PageBox(left: 300, top: 4, right: 400, bottom: 24)
+        page.regions[0].paragraphs[0].lines.insert(
+            Line(words: [Word(text: "Date", box: box, source: .tesseract)], level: box), at: 1)
+        page.tidy()
+        var edited = Edited(page)
+        try edited.edit(to: "Name\nNowak\nJan\nDate\nSigned\n")
+        #expect(edited.text == "Name\nNowak\nJan\nDate\nSigned\n")
+    }
+
     @Test(arguments: [60, 18])
     func `edited rows stay in the cells of their table`(pitch: Int) throws {
         var page = Page(text: "Nowak\tJan\t1871\nSikora\t\t1873\nWilk\t1875\t\n", source: .tesseract)

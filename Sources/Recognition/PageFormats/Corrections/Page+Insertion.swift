@@ -39,7 +39,19 @@ extension Page {
                 own.lines.enumerated().map { (region, paragraph, $0, $1.box) }
             }
         }
-        let nearest = paths.min { distance($0.box) < distance($1.box) }
+        // Of lines side by side, `gap(after:)` has chosen one by its left edge. Position alone cannot tell their order.
+        let anchors = paths.filter { path in
+            let isTyped: Bool =
+                regions[path.region].paragraphs[path.paragraph].lines[path.line].words.first?.source == .correction
+            return regions[path.region].kind != .table && abs(path.box.left - given.left) < 0.1
+                && path.box.middle.y < given.middle.y
+                && (isTyped || given.height < 1 || abs(path.box.bottom - given.top) < 0.1)
+                && given.top - path.box.bottom < path.box.height
+        }
+        let cells = paths.filter {
+            regions[$0.region].kind == .table && regions[$0.region].box.contains(middleOf: given)
+        }
+        let nearest = [cells, anchors, paths].first { !$0.isEmpty }?.min { distance($0.box) < distance($1.box) }
         // The gap between two lines may be too narrow to select or highlight a text.
         let box: PageBox = given.grown(0, max((nearest?.box.height ?? 0) - given.height, 0) / 2)
         let line = Line(words: words.spread(over: box), level: box)
@@ -108,6 +120,8 @@ extension EditablePage {
             let near: PageBox = boxes[index]
             let region: PageBox = page.regions.first { $0.hasWords && $0.box.contains(middleOf: near) }?.box ?? near
             (gap.left, gap.right, height) = (region.left, region.right, 1.5 * page.lines[index].box.height)
+            let isCell: Bool = page.regions.contains { $0.kind == .table && $0.box == region }
+            if given != nil, !isCell { gap.left = near.left }
             let next: PageBox? = boxes.filter {
                 $0.middle.y > ($0.intersection(near).width > 0 ? near.middle.y : near.bottom)
                     && $0.intersection(region).width > 0
