@@ -141,7 +141,12 @@ struct ReleasedFormatTests {
         let resumed = node.command(export + [release.path + "/cut"])
         #expect(resumed.exitCode == 0 && resumed.errors.contains("resumes after 1,025 jobs"), "\(resumed.errors)")
         #expect(node.command(export + [release.path + "/whole"]).exitCode == 0)
-        #expect(try release.output("diff", "-r", release.path + "/cut", release.path + "/whole").isEmpty)
+        let (cut, whole) = (release.path + "/cut", release.path + "/whole")
+        #expect(try release.output("diff", "-r", "-x", "index.jsonl", "-x", "manifest.json", cut, whole).isEmpty)
+        // The entries that the release wrote lack a later key, which also changes the checksum of the index.
+        for (file, key) in [("/index.jsonl", "del(.reading)"), ("/manifest.json", "del(.files)")] {
+            #expect(try release.output("jq", "-c", key, cut + file) == release.output("jq", "-c", key, whole + file))
+        }
         #expect(try release.text("cut/2199.gif.txt").hasPrefix("Lighthouse\n"))
     }
 
