@@ -121,6 +121,17 @@ class Clients(APITest):
         self.assertEqual([job.id for job in call("list_jobs", batch="a b").items], [first, second])
         self.assertIn("a b", [batch.name for batch in call("list_batches").items])
         self.assertEqual([hit.job for hit in call("search", q=NOTICE_WORD, batch="a b").items], [second])
+        manifest = call("get_manifest", models.GetManifestScope.BATCH, "a b")
+        self.assertEqual(len(json.load(manifest.payload)["items"]), 2)
+        hits = call("search_manifest", models.SearchManifestScope.BATCH, "a b", q=NOTICE_WORD)
+        self.assertTrue(json.load(hits.payload)["resources"])
+        self.assertEqual(call("list_lines", first, "1").lines[0].text, SCAN_WORD)
+        for operation, body, texts in (
+            ("correct_line", models.CorrectLineBody("one"), ["one"]),
+            ("insert_line", models.InsertLineBody("two"), ["one", "two"]),
+            ("restore_line", models.RestoreLineBody(), [SCAN_WORD, "two"]),
+        ):
+            self.assertEqual([line.text for line in call(operation, first, "1", "1", body=body).lines], texts)
         for operation, name in (
             ("retry_job", first),
             ("cancel_job", first),
