@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Tests the commands in the documentation: scripts/test-docs.py [BINARY]
+"""Tests the commands in the documentation: scripts/test-docs.py [--show] [BINARY [PAGE…]]
 
 Every `ocr-node` and `make` command in a code block of any page must use a real subcommand, flag or target. The commands
-of the `console` blocks in README.md and docs/start are also run, one shell per page, and must exit with status 0; a
-block after `<!-- not run -->` is left out. They run as typed, except that each fixed loopback port is replaced by a
-free one. The output that a page shows is not compared.
+of the `console` blocks in README.md and in the guides are also run, one shell per page, and must exit with status 0.
+They run as typed, except that each fixed loopback port is replaced by a free one. Every line of output that a page
+shows must occur in the real output, in order. Numbers and spacing may differ, and `…` stands for any text.
+
+Tests/Manual/NAME.sh prepares what the page NAME.md expects to exist. --show prints the real output.
 
 Nothing leaves this machine: AWS is moto on loopback, and a local node stands in for the instances.
 """
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import csv
 import json
@@ -25,15 +28,22 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from dataclasses import dataclass
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
 PAGE_LIMIT_SECONDS = 900
 SCAN_COUNT = 2
-BLOCK = re.compile(r"^(?P<skip><!-- not run -->\n)? *```(?P<kind>\w*)\n(?P<body>.*?)^ *```$", re.MULTILINE | re.DOTALL)
+# Pages mostly wait for their nodes.
+PARALLEL_PAGE_COUNT = 3
+GUIDE_FOLDERS = ("start", "guides", "operating")
+BLOCK = re.compile(r"^ *```(?P<kind>\w*)\n(?P<body>.*?)^ *```$", re.MULTILINE | re.DOTALL)
 FIXED_PORT = re.compile(r"(?<=127\.0\.0\.1:)[1-9]\d*")
+# Separates the output of one command from the next in a page's log.
+MARK = "\x1e"
+NUMBER = re.compile(r"\d+(?:[.,]\d+)*")
 # Where `make demo` leaves the binary.
 QUICK_BUILD = ".build/quick/debug/node"
 
@@ -43,15 +53,6 @@ set -euo pipefail
 sudo() { "$@"; }
 aws() { command aws --endpoint-url "$AWS_ENDPOINT_URL" "$@"; }
 """
-# What a page expects to exist before its first command.
-SETUP = {
-    "spot-instances.md": """
-aws s3 mb s3://my-archive
-aws s3 cp --recursive scans s3://my-archive/scans/
-mkdir dist && touch dist/ocr-cluster_0_all.deb
-ocr-node start --detach
-""",
-}
 
 
 class Failure(Exception):
@@ -60,11 +61,12 @@ class Failure(Exception):
 
 @dataclass(frozen=True)
 class Command:
-    """A shell command of a page, which may span lines."""
+    """A shell command of a page, which may span lines, and the output that the page shows for it."""
 
     place: str
     text: str
     is_run: bool
+    output: list[str] = field(default_factory=list)
 
 
 def is_complete(text: str) -> bool:
@@ -76,9 +78,10 @@ def is_complete(text: str) -> bool:
     return True
 
 
-def commands(page: Path) -> Iterator[Command]:
+def commands(page: Path) -> list[Command]:
     """The commands in a page's shell blocks. In a `console` block they start with `$ `, and the rest is output."""
     text = page.read_text()
+    found: list[Command] = []
     for block in BLOCK.finditer(text):
         is_console = block["kind"] == "console"
         if not is_console and block["kind"] not in ("", "sh", "bash"):
@@ -86,11 +89,13 @@ def commands(page: Path) -> Iterator[Command]:
         lines = enumerate(block["body"].splitlines(), text.count("\n", 0, block.start("body")) + 1)
         for number, line in lines:
             if is_console and not line.startswith("$ "):
+                found[-1].output.append(line)
                 continue
             command = line.removeprefix("$ ")
             while not is_complete(command) and (following := next(lines, None)):
                 command += "\n" + following[1]
-            yield Command(f"{page.relative_to(ROOT)}:{number}", command, is_console and not block["skip"])
+            found.append(Command(f"{page.relative_to(ROOT)}:{number}", command, is_console))
+    return found
 
 
 def invocations(command: Command, program: str) -> Iterator[list[str]]:
@@ -215,33 +220,59 @@ def kill_nodes(folder: Path) -> None:
             os.kill(pid, signal.SIGKILL)
 
 
-def run_page(page: Path, folder: Path, variables: dict[str, str]) -> None:
-    """Runs a page's commands in a folder, in order, up to the first that fails."""
+def missing_line(shown: list[str], output: str) -> str | None:
+    """The first line that a page shows and the output lacks."""
+
+    def normalised(line: str) -> str:
+        return " ".join(NUMBER.sub("0", line).split())
+
+    lines = map(normalised, output.splitlines())
+    for line in shown:
+        parts = [re.escape(part.strip()) for part in normalised(line).split("…")]
+        if any(parts) and not any(re.fullmatch(".*".join(parts), real) for real in lines):
+            return line
+    return None
+
+
+def run_page(page: Path, folder: Path, variables: dict[str, str]) -> str:
+    """Runs a page's commands in a folder, in order, up to the first that fails. Returns them with their output."""
     steps = [command for command in commands(page) if command.is_run]
     if not steps:
         raise Failure(f"{page.relative_to(ROOT)} has no command to run")
+    setup = ROOT / "Tests/Manual" / f"{page.stem}.sh"
     # `set -e` ignores a failure on the left of `&&`, so each status is checked as well.
-    script = PRELUDE + SETUP.get(page.name, "") + with_free_ports("".join(
-        f"echo {shlex.quote(f'== {step.place}: {step.text}')}\n{step.text}\n[ $? = 0 ]\n" for step in steps))
+    script = PRELUDE + with_free_ports((setup.read_text() if setup.exists() else "") + "".join(
+        f"\nprintf {MARK}\n{step.text}\n[ $? = 0 ]\n" for step in steps))
     inherited = {name: value for name, value in os.environ.items()
                  if not name.startswith(("AWS_", "NODE_")) and not name.lower().endswith("_proxy")}
     environment = inherited | variables | {
-        "XDG_STATE_HOME": str(folder / "state"), "TMPDIR": str(folder), "NODE_CLOUD_PROVIDER": "none",
-        "AWS_EC2_METADATA_DISABLED": "true",
+        "XDG_STATE_HOME": str(folder / "state"), "XDG_DATA_HOME": str(folder / "share"), "TMPDIR": str(folder),
+        "NODE_CLOUD_PROVIDER": "none", "AWS_EC2_METADATA_DISABLED": "true", "ORT_DISABLE_TELEMETRY": "1",
+        "REPOSITORY": str(ROOT),
     }
     log = folder.with_suffix(".log")
     try:
-        with log.open("w") as output:
-            subprocess.run(["bash", "-c", script], cwd=folder, env=environment, stdin=subprocess.DEVNULL,
-                           stdout=output, stderr=output, timeout=PAGE_LIMIT_SECONDS, check=True)
-    except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
-        raise Failure(log.read_text().rpartition("\n== ")[2].removeprefix("== ").strip()) from error
+        with log.open("w") as file:
+            status = subprocess.run(
+                ["timeout", str(PAGE_LIMIT_SECONDS), "bash", "-c", script], cwd=folder, env=environment,
+                stdin=subprocess.DEVNULL, stdout=file, stderr=file, check=False).returncode
     finally:
         kill_nodes(folder)
-    print(f"ran {len(steps)} commands of {page.relative_to(ROOT)}", flush=True)
+    preparation, *outputs = log.read_text(errors="replace").split(MARK)
+    results = list(zip(steps, outputs, strict=False))
+    transcript = "".join(f"$ {step.text}\n{output}" for step, output in results)
+    if status != 0 or len(results) < len(steps):
+        place = results[-1][0].place if results else setup.relative_to(ROOT)
+        raise Failure(f"{place}: exit status {status}\n{transcript or preparation}")
+    for step, output in results:
+        if line := missing_line(step.output, output):
+            raise Failure(f"{step.place}: the output lacks the line `{line}`\n{transcript}")
+    if not any(step.output for step in steps):
+        raise Failure(f"{page.relative_to(ROOT)} shows no output\n{transcript}")
+    return transcript
 
 
-def run_readme(binary: Path, scratch: Path) -> None:
+def run_readme(binary: Path, scratch: Path) -> str:
     """Runs the README in a stand-in for a clone after `make demo`. Its own commands must put `ocr-node` on the PATH."""
     clone = scratch / "clone"
     (clone / QUICK_BUILD).parent.mkdir(parents=True)
@@ -250,40 +281,59 @@ def run_readme(binary: Path, scratch: Path) -> None:
     # The seeds of a node that is installed on this machine must not apply.
     configuration = scratch / "empty.conf"
     configuration.touch()
-    run_page(ROOT / "README.md", clone, {"NODE_CONFIG": str(configuration)})
+    return run_page(ROOT / "README.md", clone, {"NODE_CONFIG": str(configuration)})
 
 
-def run_tutorials(binary: Path, scratch: Path) -> None:
-    """Runs the pages of docs/start, with `ocr-node` installed and a mock of AWS."""
-    (scratch / "ocr-node").symlink_to(binary)
+def run_guide(page: Path, scratch: Path) -> str:
+    """Runs a guide with `ocr-node` installed. One that names a bucket gets a mock of AWS to itself."""
     path = os.pathsep.join([str(scratch), str(ROOT / ".build/moto/bin"), os.environ["PATH"]])
-    with mock_aws(path, scratch) as endpoint:
-        for page in sorted(ROOT.glob("docs/start/*.md")):
-            folder = scratch / page.stem
-            prepare(folder)
-            run_page(page, folder, {
-                "PATH": path, "NODE_DATA_DIR": str(folder / "node-data"), "AWS_ENDPOINT_URL": endpoint,
-                "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_DEFAULT_REGION": "us-east-1",
-                "AWS_PAGER": "", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-            })
+    folder = scratch / page.stem
+    prepare(folder)
+    uses_aws = any("s3://" in command.text for command in commands(page) if command.is_run)
+    # Otherwise a closed port stands in, so that no request can reach the real service.
+    with mock_aws(path, scratch) if uses_aws else contextlib.nullcontext("http://127.0.0.1:1") as endpoint:
+        return run_page(page, folder, {
+            "PATH": path, "NODE_DATA_DIR": str(folder / "node-data"), "AWS_ENDPOINT_URL": endpoint,
+            "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_DEFAULT_REGION": "us-east-1",
+            "AWS_PAGER": "", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+        })
 
 
 def main() -> int:
     """Returns the exit status."""
-    binary = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / QUICK_BUILD).resolve()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--show", action="store_true")
+    parser.add_argument("binary", nargs="?", type=Path, default=ROOT / QUICK_BUILD)
+    parser.add_argument("pages", nargs="*", type=Path)
+    arguments = parser.parse_args()
+    binary = arguments.binary.resolve()
     if not binary.is_file():
         print(f"error: {binary} does not exist: run make test, which builds it", file=sys.stderr)
         return 1
+    readme = ROOT / "README.md"
+    pages = [page.resolve() for page in arguments.pages] or [
+        readme, *(page for folder in GUIDE_FOLDERS for page in sorted(ROOT.glob(f"docs/{folder}/*.md")))]
     # Unwinds, so that the mock and the nodes are stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     errors = usage_errors(binary)
     # In /tmp, because a Unix socket's path must be short.
-    with tempfile.TemporaryDirectory(prefix="ocr-docs.", dir="/tmp", ignore_cleanup_errors=True) as name:
-        for run in (run_readme, run_tutorials):
-            try:
-                run(binary, Path(name))
-            except Failure as failure:
-                errors.append(str(failure))
+    with (tempfile.TemporaryDirectory(prefix="ocr-docs.", dir="/tmp", ignore_cleanup_errors=True) as name,
+          ThreadPoolExecutor(PARALLEL_PAGE_COUNT) as pool):
+        scratch = Path(name)
+        (scratch / "ocr-node").symlink_to(binary)
+        runs = [pool.submit(run_readme, binary, scratch) if page == readme else pool.submit(run_guide, page, scratch)
+                for page in pages]
+        try:
+            for page, run in zip(pages, runs, strict=True):
+                try:
+                    transcript = run.result()
+                    print(f"ran {page.relative_to(ROOT)}", *([transcript] if arguments.show else []), sep="\n")
+                except Failure as failure:
+                    errors.append(str(failure))
+        finally:
+            pool.shutdown(cancel_futures=True)
+    times = os.times()
+    print(f"{times.children_user + times.children_system:.1f} CPU seconds, without detached nodes")
     for error in errors:
         print(f"error: {error}", file=sys.stderr)
     return 1 if errors else 0
