@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+cp "$REPOSITORY/Tests/Fixtures/corpus/images/eng_library.png" scan.png
