@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+mkdir inbox
+ocr-node start --detach
