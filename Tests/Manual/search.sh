@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+ocr-node start --detach
+ocr-node run scans --to text

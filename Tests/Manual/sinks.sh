@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+ocr-node start --detach
