@@ -15,16 +15,7 @@ package struct ContentKey: Hashable, Comparable, Sendable {
     ///
     /// - Parameter nodes: in any order. Nil when there is none.
     package func home(among nodes: some Sequence<NodeID>) -> NodeID? {
-        var best: (weight: UInt64, node: NodeID)?
-        for node in nodes {
-            let weight = weight(of: node)
-            guard let known = best else {
-                best = (weight, node)
-                continue
-            }
-            if (weight, node) > (known.weight, known.node) { best = (weight, node) }
-        }
-        return best?.node
+        nodes.lazy.map { (weight: weight(of: $0), node: $0) }.max { $0 < $1 }?.node
     }
 
     private func weight(of node: NodeID) -> UInt64 {

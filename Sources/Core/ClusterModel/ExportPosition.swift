@@ -21,8 +21,6 @@ package struct ExportPosition: Hashable, Comparable, Sendable {
     }
 
     package static func < (left: ExportPosition, right: ExportPosition) -> Bool {
-        if left.source != right.source { return left.source < right.source }
-        if left.pages != right.pages { return left.pages < right.pages }
-        return left.key < right.key
+        (left.source, left.pages, left.key) < (right.source, right.pages, right.key)
     }
 }

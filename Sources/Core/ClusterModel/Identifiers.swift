@@ -33,20 +33,11 @@ package struct Bits128: Hashable, Comparable, Sendable {
 
     /// Reads 32 hexadecimal digits, either case. Returns nil for anything else.
     package init?(hex: some StringProtocol) {
-        let digits = String(hex).utf8
-        guard digits.count == 32 else { return nil }
-        var words: [UInt64] = [0, 0]
-        for (position, digit) in digits.enumerated() {
-            let value: UInt64
-            switch digit {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): value = UInt64(digit - UInt8(ascii: "0"))
-            case UInt8(ascii: "a")...UInt8(ascii: "f"): value = UInt64(digit - UInt8(ascii: "a") + 10)
-            case UInt8(ascii: "A")...UInt8(ascii: "F"): value = UInt64(digit - UInt8(ascii: "A") + 10)
-            default: return nil
-            }
-            words[position / 16] = words[position / 16] << 4 | value
+        // `UInt128` alone would accept a sign.
+        guard hex.utf8.count == 32, hex.first?.isHexDigit == true, let value = UInt128(hex, radix: 16) else {
+            return nil
         }
-        self.init(high: words[0], low: words[1])
+        self.init(high: UInt64(value >> 64), low: UInt64(truncatingIfNeeded: value))
     }
 
     /// The 16 big-endian bytes.

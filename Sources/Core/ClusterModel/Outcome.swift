@@ -134,16 +134,8 @@ package struct Failure: Error, Hashable, Comparable, Sendable {
     /// Cuts `detail` to its limit, at a character boundary.
     package init(_ code: Code, _ detail: String) {
         self.code = code
-        if detail.utf8.count <= Limits.failureDetailByteCount {
-            self.detail = detail
-        } else {
-            var cut = ""
-            for character in detail {
-                if cut.utf8.count + character.utf8.count > Limits.failureDetailByteCount - 3 { break }
-                cut.append(character)
-            }
-            self.detail = cut + "…"
-        }
+        let limit: Int = Limits.failureDetailByteCount
+        self.detail = detail.utf8.count <= limit ? detail : detail.prefix(byteCount: limit - 3) + "…"
     }
 
     /// Reads what `text` wrote. A code of a later version stays in the detail.

@@ -41,24 +41,11 @@ package struct JobSpecification: Hashable, Sendable {
 
     /// A total order, used only to choose between copies of one epoch that differ (two submissions raced).
     fileprivate static func precedes(_ left: JobSpecification, _ right: JobSpecification) -> Bool {
-        if left.signedURL != right.signedURL {
-            guard let first = left.signedURL, let second = right.signedURL else { return left.signedURL == nil }
-            return first < second
-        }
+        if left.signedURL != right.signedURL { return left.signedURL.precedes(right.signedURL) }
         if left.language != right.language { return left.language < right.language }
         if left.priority != right.priority { return left.priority < right.priority }
-        switch (left.fingerprint, right.fingerprint) {
-        case (nil, nil): break
-        case (nil, _): return true
-        case (_, nil): return false
-        case (let first?, let second?): if first != second { return first < second }
-        }
-        switch (left.origin, right.origin) {
-        case (nil, nil): break
-        case (nil, _): return true
-        case (_, nil): return false
-        case (let first?, let second?): if first != second { return first < second }
-        }
+        if left.fingerprint != right.fingerprint { return left.fingerprint.precedes(right.fingerprint) }
+        if left.origin != right.origin { return left.origin.precedes(right.origin) }
         if left.companion != right.companion { return left.companion.lexicographicallyPrecedes(right.companion) }
         if left.batch != right.batch { return left.batch < right.batch }
         if left.source != right.source { return left.source < right.source }
@@ -205,10 +192,7 @@ extension Record {
             ? right.specification : left.specification
         merged.attempts = max(left.attempts, right.attempts)
         if left.attempts == right.attempts {
-            switch (left.runner, right.runner) {
-            case (nil, let other), (let other, nil): merged.runner = other
-            case (let first?, let second?): merged.runner = max(first, second)
-            }
+            merged.runner = left.runner.precedes(right.runner) ? right.runner : left.runner
         } else {
             merged.runner = left.attempts > right.attempts ? left.runner : right.runner
         }
@@ -216,25 +200,26 @@ extension Record {
         // Of different outcomes the greater one brings its own: a later attempt that was given back, or that found the
         // source unreachable, is not why the job has failed.
         guard left.outcome == right.outcome else { return merged }
-        switch (left.lastFailure, right.lastFailure) {
-        case (nil, let other), (let other, nil): merged.lastFailure = other
-        case (let first?, let second?): merged.lastFailure = max(first, second)
-        }
+        merged.lastFailure = left.lastFailure.precedes(right.lastFailure) ? right.lastFailure : left.lastFailure
         return merged
     }
 
     private static func prefers(_ right: Record, over left: Record) -> Bool {
         if left.outcome != right.outcome { return left.outcome < right.outcome }
-        switch (left.resultDigest, right.resultDigest) {
-        case (nil, nil), (_, nil): return false
-        case (nil, _): return true
-        case (let first?, let second?): return first < second
-        }
+        return left.resultDigest.precedes(right.resultDigest)
     }
 
     /// Whether two copies are results of one epoch that differ: counted as *divergent* (ARCHITECTURE.md#records).
     package static func diverges(_ left: Record, _ right: Record) -> Bool {
         left.epoch == right.epoch && left.outcome == .done && right.outcome == .done
             && left.resultDigest != right.resultDigest
+    }
+}
+
+extension Optional where Wrapped: Comparable {
+    /// The order of the values, with nil before all of them.
+    fileprivate func precedes(_ other: Wrapped?) -> Bool {
+        guard let value = self, let other else { return other != nil }
+        return value < other
     }
 }

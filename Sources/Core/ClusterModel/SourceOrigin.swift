@@ -7,15 +7,6 @@ package enum SourceOrigin: Hashable, Comparable, Sendable {
     case node(NodeID)
     /// An object store or a web server, by the beginning of its URLs: "s3://bucket", "https://scans.example.org:8443".
     case host(String)
-
-    package static func < (left: SourceOrigin, right: SourceOrigin) -> Bool {
-        switch (left, right) {
-        case (.node(let first), .node(let second)): first < second
-        case (.node, .host): true
-        case (.host, .node): false
-        case (.host(let first), .host(let second)): first < second
-        }
-    }
 }
 
 extension SourceReference {

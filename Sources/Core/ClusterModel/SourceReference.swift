@@ -52,22 +52,7 @@ package struct SourceReference: Hashable, Comparable, Sendable {
             self.init(bytes: given)
             return
         }
-        var decoded: [UInt8] = []
-        var position = prefix.count
-        while position < given.count {
-            // The first digit is checked because `UInt8(_:radix:)` would take a sign.
-            if given[position] == UInt8(ascii: "%"), position + 2 < given.count,
-                given[position + 1] != UInt8(ascii: "+"), given[position + 1] != UInt8(ascii: "-"),
-                let value = UInt8(String(decoding: given[(position + 1)...(position + 2)], as: UTF8.self), radix: 16)
-            {
-                decoded.append(value)
-                position += 3
-            } else {
-                decoded.append(given[position])
-                position += 1
-            }
-        }
-        self.init(bytes: decoded)
+        self.init(bytes: PercentEncoding.decode(given.dropFirst(prefix.count)))
     }
 }
 
@@ -123,22 +108,12 @@ package struct SourceFingerprint: Hashable, Comparable, Sendable {
     }
 }
 
-/// The pages of a source that a job covers, counted from 1.
+/// The pages of a source that a job covers, counted from 1. `all` sorts before every explicit range.
 package enum PageRange: Hashable, Comparable, Sendable {
     /// All pages there are; how many is known only after decoding.
     case all
     /// `first...last`, both counted from 1.
     case pages(first: Int, last: Int)
-
-    /// The first and last page for comparisons; `all` sorts before every explicit range.
-    private var sortKey: (Int, Int) {
-        switch self {
-        case .all: (0, 0)
-        case .pages(let first, let last): (first, last)
-        }
-    }
-
-    package static func < (left: PageRange, right: PageRange) -> Bool { left.sortKey < right.sortKey }
 
     /// First page of the range, 1 for `all`.
     package var firstPage: Int {

@@ -7,4 +7,14 @@ extension StringProtocol {
         else { return "" }
         return String(self[first...last])
     }
+
+    /// The longest run of whole characters from the start that has at most `limit` bytes.
+    package func prefix(byteCount limit: Int) -> String {
+        var byteCount: Int = 0
+        return String(
+            prefix { character in
+                byteCount += character.utf8.count
+                return byteCount <= limit
+            })
+    }
 }

@@ -105,12 +105,6 @@ package struct DuplicateIdentity: Hashable, Sendable {
     /// Where the other one is.
     package var otherEndpoint: Endpoint
     package var otherUptime: Duration
-
-    package init(id: NodeID, otherEndpoint: Endpoint, otherUptime: Duration) {
-        self.id = id
-        self.otherEndpoint = otherEndpoint
-        self.otherUptime = otherUptime
-    }
 }
 
 /// What an operator or a checker wants to know; the shell makes log lines of them.

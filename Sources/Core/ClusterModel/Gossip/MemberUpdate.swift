@@ -142,8 +142,6 @@ package struct MemberRank: Hashable, Comparable, Sendable {
     }
 
     package static func < (left: MemberRank, right: MemberRank) -> Bool {
-        if left.boot != right.boot { return left.boot < right.boot }
-        if left.incarnation != right.incarnation { return left.incarnation < right.incarnation }
-        return left.status < right.status
+        (left.boot, left.incarnation, left.status) < (right.boot, right.incarnation, right.status)
     }
 }
