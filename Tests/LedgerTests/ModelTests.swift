@@ -1,9 +1,10 @@
 import ClusterModel
-import Ledger
 import LedgerWorkload
 import MemoryLedger
 import TestHarness
 import Testing
+
+@testable import Ledger
 
 @Suite("SQLite ledger against its model", .computes)
 struct ModelTests {

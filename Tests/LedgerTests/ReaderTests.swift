@@ -80,10 +80,14 @@ struct ReaderTests {
             }
         }
         #expect(try reader.record(JobKey(Bits128(high: 0, low: 0))) == nil)
-        let shards = try reader.shardCounts()
+        let shards: [OutcomeCounts] = try ShardSet.all(ledger.layout).shards.map { shard in
+            var one = ShardSet(layout: ledger.layout)
+            one.insert(shard)
+            return try reader.accounts(shards: one).totals.batches.reduce(into: OutcomeCounts()) { $0 += $1.counts }
+        }.filter { $0.total > 0 }
         var sum = OutcomeCounts()
         var all = OutcomeCounts()
-        for shard in shards { sum += shard.counts }
+        for shard in shards { sum += shard }
         for total in totals.batches { all += total.counts }
         #expect(sum == all && shards.count > 50)
     }

@@ -35,7 +35,7 @@ struct ShardReaderTests {
         let ledger = try filled()
         let reader = try LedgerReader(directory: directory.path)
         let totals = try reader.totals()
-        let parted = try parts.map { try reader.totals(shards: $0) }
+        let parted = try parts.map { try reader.accounts(shards: $0).totals }
         for (index, total) in totals.batches.enumerated() {
             var sum = parted[0].batches[index].counts
             sum += parted[1].batches[index].counts
@@ -43,7 +43,7 @@ struct ShardReaderTests {
             #expect(parted.allSatisfy { $0.batches[index].batch == total.batch })
         }
         #expect(parted.allSatisfy { $0.batches[0].counts.total > 3 && $0.divergentCount == totals.divergentCount })
-        #expect(try reader.totals(shards: .all(layout)) == totals)
+        #expect(try reader.accounts(shards: .all(layout)).totals == totals)
         for outcome in [nil, .pending, .failed, .done] as [Outcome?] {
             let all = try ledger.records(batch: batch, outcome: outcome, afterSequence: 0, limit: 1_000).map(\.record)
             for part in parts {

@@ -149,9 +149,7 @@ package final class ConfidenceIndex: Sendable {
                     other_language INTEGER NOT NULL) STRICT;
                 PRAGMA user_version = \(version);
                 """)
-            let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
-            insert.bind(1, node.bits)
-            try insert.run()
+            try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)").with(node.bits).run()
             try connection.execute("COMMIT")
             return State(connection: connection)
         }
@@ -190,14 +188,11 @@ package final class ConfidenceIndex: Sendable {
     /// Takes up to `limit` results that are new since the last call into the index, and goes on with a round when there are no
     /// more. Returns how many were taken.
     package func update(limit: Int) throws(LedgerError) -> Int {
-        let outcome = state.withLock { state in
-            Result { () throws(LedgerError) -> Int in
-                let count = try take(&state, limit)
-                if count < limit { try goRound(&state) }
-                return count
-            }
+        try state.withLock { state throws(LedgerError) in
+            let count = try take(&state, limit)
+            if count < limit { try goRound(&state) }
+            return count
         }
-        return try outcome.get()
     }
 
     private func take(_ state: inout State, _ limit: Int) throws(LedgerError) -> Int {
@@ -213,12 +208,8 @@ package final class ConfidenceIndex: Sendable {
                 let rating = rate(result.result.body)
                 let tally = PageTally(rating)
                 let cell = ShardCell(batch: Int(result.batchRow), shard: layout.shard(of: result.record.key).rawValue)
-                insert.bind(1, result.sequence)
-                insert.bind(2, result.id)
-                insert.bind(3, cell.batch)
-                insert.bind(4, cell.shard)
-                insert.bind(5, tally.pageCount)
-                insert.bind(6, tally.lowConfidenceCount)
+                insert.with(
+                    result.sequence, result.id, cell.batch, cell.shard, tally.pageCount, tally.lowConfidenceCount)
                 insert.bind(7, rating?.lowest.map { Int64(Self.thousandths($0)) })
                 insert.bind(8, tally.ratedCount)
                 insert.bind(9, tally.accuracySum)
@@ -227,9 +218,7 @@ package final class ConfidenceIndex: Sendable {
                 try insert.run()
                 counts.add(tally, batch: cell.batch, shard: cell.shard)
             }
-            let note = try connection.prepare("UPDATE source SET last_result = ?")
-            note.bind(1, end.id)
-            try note.run()
+            try connection.prepare("UPDATE source SET last_result = ?").with(end.id).run()
         }
         state.counts = counts
         // A step may end early because its results are large: there are more.
@@ -265,10 +254,9 @@ package final class ConfidenceIndex: Sendable {
         }
         let connection = state.connection
         let query = try connection.prepare("SELECT record, result FROM rated WHERE record > ? ORDER BY record LIMIT ?")
-        query.bind(1, state.position ?? 0)
-        query.bind(2, Self.roundCount)
-        var rows: [(record: Int64, result: Int64)] = []
-        while try query.step() { rows.append((query.integer(0), query.integer(1))) }
+        let rows = try query.with(state.position ?? 0, Self.roundCount).rows {
+            (record: $0.integer(0), result: $0.integer(1))
+        }
         let present = try reader.presentResults(of: rows.map(\.result))
         let gone = rows.filter { !present.contains($0.result) }
         if !gone.isEmpty {
@@ -318,19 +306,16 @@ package final class ConfidenceIndex: Sendable {
     {
         let column: String = Self.column(isAccuracy: isAccuracy)
         let rows = Set(try reader.liveBatchRows(batch))
-        let outcome = state.withLock { state in
-            Result { () throws(LedgerError) -> [UInt64] in
-                let query = try state.connection.prepare(
-                    "SELECT batch, shard, \(column) FROM rated WHERE \(column) IS NOT NULL")
-                var counts = [UInt64](repeating: 0, count: 100)
-                while try query.step() {
-                    guard rows.contains(query.integer(0)), Self.has(shards, Int(query.integer(1))) else { continue }
-                    counts[Int(min(max(query.integer(2), 0), 99_999) / 1_000)] += 1
-                }
-                return counts
+        return try state.withLock { state throws(LedgerError) in
+            let query = try state.connection.prepare(
+                "SELECT batch, shard, \(column) FROM rated WHERE \(column) IS NOT NULL")
+            var counts = [UInt64](repeating: 0, count: 100)
+            while try query.step() {
+                guard rows.contains(query.integer(0)), Self.has(shards, Int(query.integer(1))) else { continue }
+                counts[Int(min(max(query.integer(2), 0), 99_999) / 1_000)] += 1
             }
+            return counts
         }
-        return try outcome.get()
     }
 
     /// The sequence numbers, after `position` and ascending, of records with a page below a threshold. A record may
@@ -342,21 +327,17 @@ package final class ConfidenceIndex: Sendable {
     ) throws(LedgerError) -> [Int64] {
         let column: String = Self.column(isAccuracy: threshold.isAccuracy)
         let rows = Set(try reader.liveBatchRows(batch))
-        let outcome = state.withLock { state in
-            Result { () throws(LedgerError) -> [Int64] in
-                let query = try state.connection.prepare(
-                    "SELECT record, batch, shard FROM rated WHERE record > ? AND \(column) <= ? ORDER BY record")
-                query.bind(1, position)
-                query.bind(2, Self.thousandths(threshold.limit))
-                var found: [Int64] = []
-                while found.count < limit, try query.step() {
-                    let isWanted = rows.contains(query.integer(1)) && Self.has(shards, Int(query.integer(2)))
-                    if isWanted { found.append(query.integer(0)) }
-                }
-                return found
+        return try state.withLock { state throws(LedgerError) in
+            let query = try state.connection.prepare(
+                "SELECT record, batch, shard FROM rated WHERE record > ? AND \(column) <= ? ORDER BY record")
+            query.with(position, Self.thousandths(threshold.limit))
+            var found: [Int64] = []
+            while found.count < limit, try query.step() {
+                let isWanted = rows.contains(query.integer(1)) && Self.has(shards, Int(query.integer(2)))
+                if isWanted { found.append(query.integer(0)) }
             }
+            return found
         }
-        return try outcome.get()
     }
 }
 
@@ -375,13 +356,7 @@ extension LedgerReader {
     fileprivate func presentResults(of ids: [Int64]) throws(LedgerError) -> Set<Int64> {
         try read { snapshot, _ in
             let query = try snapshot.prepare("SELECT 1 FROM results WHERE id = ?")
-            var present: Set<Int64> = []
-            for id in ids {
-                query.bind(1, id)
-                if try query.step() { present.insert(id) }
-                query.reset()
-            }
-            return present
+            return Set(try ids.filter { try query.with($0).hasRow() })
         }
     }
 

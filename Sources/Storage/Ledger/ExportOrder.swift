@@ -37,10 +37,9 @@ extension LedgerReader {
                 SELECT source, coalesce(first_page, 0), coalesce(last_page, 0), key, sequence FROM records
                 WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?
                 """)
-            query.bind(1, max(afterSequence, names.cachedBatches[index].firstSequence - 1))
-            query.bind(2, names.cachedBatches[index].lastSequence)
-            query.bind(3, index + 1)
-            query.bind(4, limit)
+            query.with(
+                max(afterSequence, names.cachedBatches[index].firstSequence - 1),
+                names.cachedBatches[index].lastSequence, index + 1, limit)
             var sortKeys: [ExportSortKey] = []
             var last: Int64?
             while try query.step() {
@@ -110,12 +109,8 @@ package final class ExportOrder {
         while let page = try reader.sortKeys(batch, shards, after, order, afterSequence: last, limit: Self.pageCount) {
             try connection.transaction { () throws(LedgerError) in
                 for sortKey in page.sortKeys {
-                    insert.bind(1, sortKey.source)
-                    insert.bind(2, sortKey.firstPage)
-                    insert.bind(3, sortKey.lastPage)
-                    insert.bind(4, sortKey.key)
-                    insert.bind(5, sortKey.sequence)
-                    try insert.run()
+                    try insert.with(sortKey.source, sortKey.firstPage, sortKey.lastPage, sortKey.key, sortKey.sequence)
+                        .run()
                 }
             }
             count += page.sortKeys.count

@@ -64,18 +64,9 @@ enum InventoryRows {
     ) throws(LedgerError) {
         for (cell, held) in changes.cells.sorted(by: { $0.key < $1.key }) {
             for group in held.groups {
-                func bindCell(_ statement: SQLStatement) {
-                    statement.bind(1, batch + 1)
-                    statement.bind(2, cell.rawValue)
-                    statement.bind(3, Int64(bitPattern: group.cohorts.packed))
-                }
-                bindCell(insert)
-                insert.bind(4, group.tally.count)
-                insert.bind(5, Int64(bitPattern: group.tally.checksum))
-                try insert.run()
-                guard let prune, group.tally.count < 0 else { continue }
-                bindCell(prune)
-                try prune.run()
+                let (cohorts, keys) = (Int64(bitPattern: group.cohorts.packed), Int64(bitPattern: group.tally.checksum))
+                try insert.with(batch + 1, cell.rawValue, cohorts, group.tally.count, keys).run()
+                if group.tally.count < 0 { try prune?.with(batch + 1, cell.rawValue, cohorts).run() }
             }
         }
     }

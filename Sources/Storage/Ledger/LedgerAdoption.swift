@@ -20,8 +20,7 @@ package enum LedgerAdoption {
         guard try LedgerIdentity(connection) != nil else { return false }
         var random = SystemRandomNumberGenerator()
         let update = try connection.prepare("UPDATE meta SET value = ? WHERE name = 'node_id'")
-        update.bind(1, Bits128(high: random.next(), low: random.next()))
-        try update.run()
+        try update.with(Bits128(high: random.next(), low: random.next())).run()
         return true
     }
 }

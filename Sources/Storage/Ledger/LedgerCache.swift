@@ -51,18 +51,8 @@ struct LedgerCache: RowNames {
     var partChanges: ShardSums = ShardSums(.parts)
     var epochChanges: ShardSums = ShardSums(.epochs)
 
-    init() {}
-
     func batchID(_ row: Int64) -> BatchID? {
         batches.indices.contains(Int(row - 1)) ? batches[Int(row - 1)].batch.id : nil
-    }
-
-    func language(_ row: Int64) -> String? {
-        languages.indices.contains(Int(row - 1)) ? languages[Int(row - 1)] : nil
-    }
-
-    func node(_ row: Int64) -> NodeID? {
-        nodes.indices.contains(Int(row - 1)) ? nodes[Int(row - 1)] : nil
     }
 
     /// Moves one record of a batch from one outcome to another; nil is "not there".
@@ -188,7 +178,7 @@ extension CachedBatch {
             id: BatchID(name: row.text(1), generation: generation), profile: profile, language: row.text(3),
             version: UInt64(bitPattern: row.integer(4)), writer: NodeID(writer), createdSeconds: row.integer(6),
             isRemoved: row.integer(7) != 0)
-        for (outcome, column) in zip(Outcome.allCases, Int32(8)...) { counts[outcome] = Int(row.integer(column)) }
+        counts = OutcomeCounts(columnsOf: row, from: 8)
         owed = Int(row.integer(12))
         firstSequence = row.integer(13)
         lastSequence = row.integer(14)
@@ -235,24 +225,23 @@ extension CachedBatch {
             pair.name + "="
                 + String(decoding: pair.value.utf8.map { $0 == 0x0A ? Self.storedLineFeed : $0 }, as: UTF8.self)
         }
-        statement.bind(1, lines.joined(separator: "\n"))
-        statement.bind(2, batch.id.name)
-        statement.bind(3, Int64(batch.id.generation))
-        statement.bind(4, batch.language)
-        statement.bind(5, Int64(bitPattern: batch.version))
-        statement.bind(6, batch.writer.bits)
-        statement.bind(7, batch.createdSeconds)
-        statement.bind(8, batch.isRemoved ? 1 : 0)
-        for (outcome, index) in zip(Outcome.allCases, Int32(9)...) { statement.bind(index, counts[outcome]) }
-        statement.bind(13, owed)
-        statement.bind(14, firstSequence)
-        statement.bind(15, lastSequence)
-        statement.bind(16, origins)
+        statement.with(
+            lines.joined(separator: "\n"), batch.id.name, Int64(batch.id.generation), batch.language,
+            Int64(bitPattern: batch.version), batch.writer.bits, batch.createdSeconds, batch.isRemoved, counts.pending,
+            counts.failed, counts.cancelled, counts.done, owed, firstSequence, lastSequence, origins)
         statement.bind(17, batch.sink)
         statement.bind(18, batch.improves?.name)
         statement.bind(19, batch.improves.map { Int64($0.generation) })
         if batch.creations.isEmpty { statement.bindNull(20) } else { statement.bind(20, batch.creations.bytes) }
         statement.bind(21, checksum)
         statement.bind(22, row)
+    }
+}
+
+extension OutcomeCounts {
+    /// Reads four columns, in the order of `Outcome`.
+    init(columnsOf row: SQLStatement, from first: Int32) {
+        self.init()
+        for (outcome, column) in zip(Outcome.allCases, first...) { self[outcome] = Int(row.integer(column)) }
     }
 }

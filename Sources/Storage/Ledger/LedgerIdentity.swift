@@ -11,8 +11,7 @@ struct LedgerIdentity {
 
     /// Reads `meta`; nil in a ledger whose making was interrupted before it was named.
     init?(_ connection: SQLConnection) throws(LedgerError) {
-        let query = try connection.prepare("SELECT value FROM meta WHERE name = ?")
-        query.bind(1, "node_id")
+        let query = try connection.prepare("SELECT value FROM meta WHERE name = ?").with("node_id")
         guard try query.step() else { return nil }
         let bits = query.bits(0)
         query.reset()
@@ -45,18 +44,12 @@ struct LedgerIdentity {
             nodeID: nodeID ?? NodeID(Bits128(high: random.next(), low: random.next())), layout: layout)
         try connection.transaction { () throws(LedgerError) in
             let insert = try connection.prepare("INSERT INTO meta(name, value) VALUES (?, ?)")
-            insert.bind(1, "node_id")
-            insert.bind(2, identity.nodeID.bits)
-            try insert.run()
+            try insert.with("node_id", identity.nodeID.bits).run()
             let numbers = [
                 ("boot", 0), ("shard_exponent", layout.exponent), ("clean", 1), ("next_record", 1),
                 ("next_result", 1), ("next_owed", 1), ("divergent", 0),
             ]
-            for (name, value) in numbers {
-                insert.bind(1, name)
-                insert.bind(2, value)
-                try insert.run()
-            }
+            for (name, value) in numbers { try insert.with(name, value).run() }
         }
         return identity
     }

@@ -119,8 +119,7 @@ private struct LedgerCount {
         let rows = try connection.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
         while try rows.step() {
             let cell = ShardCell(batch: Int(rows.integer(0)) - 1, shard: Int(rows.integer(1)))
-            var counts = OutcomeCounts()
-            for (outcome, column) in zip(Outcome.allCases, Int32(2)...) { counts[outcome] = Int(rows.integer(column)) }
+            let counts = OutcomeCounts(columnsOf: rows, from: 2)
             if counts != missing.removeValue(forKey: cell) ?? OutcomeCounts() { differing.insert(cell.batch) }
         }
         for cell in missing.keys { differing.insert(cell.batch) }
@@ -135,27 +134,21 @@ private struct LedgerCount {
             let insert = try connection.prepare(
                 "INSERT INTO counts(batch, shard, pending, failed, cancelled, done) VALUES (?, ?, ?, ?, ?, ?)")
             for (cell, counts) in cells.sorted(by: { ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard) }) {
-                insert.bind(1, cell.batch + 1)
-                insert.bind(2, cell.shard)
-                for (outcome, index) in zip(Outcome.allCases, Int32(3)...) { insert.bind(index, counts[outcome]) }
-                try insert.run()
+                try insert.with(
+                    cell.batch + 1, cell.shard, counts.pending, counts.failed, counts.cancelled, counts.done
+                ).run()
             }
             let update = try connection.prepare(
                 """
                 UPDATE batches SET pending = ?, failed = ?, cancelled = ?, done = ?, owed = ?, origins = ? WHERE id = ?
                 """)
             for (index, cachedBatch) in cache.batches.enumerated() {
-                for (outcome, column) in zip(Outcome.allCases, Int32(1)...) {
-                    update.bind(column, cachedBatch.counts[outcome])
-                }
-                update.bind(5, cachedBatch.owed)
-                update.bind(6, cachedBatch.origins)
-                update.bind(7, index + 1)
-                try update.run()
+                let (counts, owed, origins) = (cachedBatch.counts, cachedBatch.owed, cachedBatch.origins)
+                try update.with(counts.pending, counts.failed, counts.cancelled, counts.done, owed, origins, index + 1)
+                    .run()
             }
             let divergent = try connection.prepare("UPDATE meta SET value = ? WHERE name = 'divergent'")
-            divergent.bind(1, cache.divergentCount)
-            try divergent.run()
+            try divergent.with(cache.divergentCount).run()
         }
     }
 }

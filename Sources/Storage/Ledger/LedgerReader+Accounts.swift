@@ -48,12 +48,10 @@ extension LedgerReader {
         }
     }
 
-    /// `totals(shards:)` together with the accounts of the same moment.
+    /// The totals of these shards, together with the accounts of the same moment.
     package func accounts(shards: ShardSet) throws(LedgerError) -> LedgerAccounts {
         try read { [accountCache] snapshot, names in
-            var versions: [Int: Int64] = [:]
-            let query = try snapshot.prepare("SELECT batch, version FROM inventory_versions")
-            while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
+            let versions: [Int: Int64] = try snapshot.inventoryVersions()
             var accounts: [BatchID: BatchAccount] = [:]
             var short = ShardSet(layout: shards.layout)
             for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
@@ -108,5 +106,13 @@ extension LedgerReader {
         }
         return AccountCache.Entry(
             version: version, batch: batch, asked: shards, account: account, short: short, submissions: submissions)
+    }
+}
+
+extension ReadSnapshot {
+    /// By the index of the batch; none for a batch whose inventory has never changed.
+    func inventoryVersions() throws(LedgerError) -> [Int: Int64] {
+        let query = try prepare("SELECT batch, version FROM inventory_versions")
+        return Dictionary(try query.rows { (Int($0.integer(0)) - 1, $0.integer(1)) }) { $1 }
     }
 }

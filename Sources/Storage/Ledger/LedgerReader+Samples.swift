@@ -37,10 +37,9 @@ extension LedgerReader {
                 SELECT sequence, outcome, key FROM records
                 WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?
                 """)
-            query.bind(1, max(afterSequence, names.cachedBatches[index].firstSequence - 1))
-            query.bind(2, names.cachedBatches[index].lastSequence)
-            query.bind(3, index + 1)
-            query.bind(4, Self.pageCount)
+            query.with(
+                max(afterSequence, names.cachedBatches[index].firstSequence - 1),
+                names.cachedBatches[index].lastSequence, index + 1, Self.pageCount)
             var keys: [JobKey] = []
             var last: Int64?
             while try query.step() {

@@ -12,9 +12,7 @@ extension LedgerReader {
                 SELECT r.result FROM unsunk u CROSS JOIN records r ON r.sequence = u.record
                 WHERE u.batch IN (SELECT value FROM json_each(?)) AND r.result IS NOT NULL
                 """)
-            query.bind(1, "\(batchRows)")
-            var undelivered: [Int64] = []
-            while try query.step() { undelivered.append(query.integer(0)) }
+            let undelivered: [Int64] = try query.with("\(batchRows)").rows { $0.integer(0) }
             return (batchRows.filter { names.cachedBatches[Int($0) - 1].batch.sink == nil }, undelivered)
         }
     }

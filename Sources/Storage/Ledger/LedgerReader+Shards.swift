@@ -6,10 +6,6 @@ import SQLite
 extension LedgerReader {
     /// Counters of all batches, of records in some shards only; `owed` counts all outbox entries of this node.
     /// Takes time with the number of batches and shards, not of records.
-    package func totals(shards: ShardSet) throws(LedgerError) -> LedgerTotals {
-        try read { snapshot, names in try Self.totals(snapshot, names, shards: shards) }
-    }
-
     static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames, shards: ShardSet) throws(LedgerError)
         -> LedgerTotals
     {
@@ -22,9 +18,7 @@ extension LedgerReader {
                 throw LedgerError.corrupt("a row of counts names a batch or shard that does not exist")
             }
             guard shards.contains(ShardIndex(shard)) else { continue }
-            for (outcome, column) in zip(Outcome.allCases, Int32(2)...) {
-                counts[batch][outcome] += Int(query.integer(column))
-            }
+            counts[batch] += OutcomeCounts(columnsOf: query, from: 2)
         }
         let all = try totals(snapshot, names)
         return LedgerTotals(
@@ -115,9 +109,7 @@ extension LedgerReader {
                 SELECT \(RecordRow.columns) FROM records
                 WHERE sequence > ? AND sequence <= ? AND origin = ? AND substr(source, 1, 1) = x'2F' ORDER BY sequence
                 """)
-            query.bind(1, max(afterSequence, first - 1))
-            query.bind(2, last)
-            query.bind(3, row)
+            query.with(max(afterSequence, first - 1), last, row)
             let wanted = Set(cachedBatches.map(\.batch.id))
             var found: [(sequence: Int64, record: Record)] = []
             while found.count < limit, try query.step() {
@@ -131,8 +123,7 @@ extension LedgerReader {
     /// Whether a key was noted by `noteOrigin` or `drop`, of a batch that is not removed.
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT batch FROM origins WHERE key = ?")
-            query.bind(1, key.bits)
+            let query = try snapshot.prepare("SELECT batch FROM origins WHERE key = ?").with(key.bits)
             guard try query.step() else { return false }
             guard names.cachedBatches.indices.contains(Int(query.integer(0)) - 1) else {
                 throw LedgerError.corrupt("a row of origins is damaged")

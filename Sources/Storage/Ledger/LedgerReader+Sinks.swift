@@ -15,17 +15,10 @@ extension LedgerReader {
     /// All live batches with a sink, in time that does not depend on their size.
     package func sinkBatches() throws(LedgerError) -> [SinkBatch] {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT version FROM inventory_versions WHERE batch = ?")
-            var found: [SinkBatch] = []
-            for (index, cachedBatch) in names.cachedBatches.enumerated()
-            where cachedBatch.batch.sink != nil && !cachedBatch.batch.isRemoved {
-                query.bind(1, index + 1)
-                let version = try query.step() ? query.integer(0) : 0
-                query.reset()
-                found.append(
-                    SinkBatch(batch: cachedBatch.batch, version: version, hasPending: cachedBatch.counts.pending > 0))
+            let versions: [Int: Int64] = try snapshot.inventoryVersions()
+            return names.cachedBatches.enumerated().filter { $1.batch.sink != nil && !$1.batch.isRemoved }.map {
+                SinkBatch(batch: $1.batch, version: versions[$0] ?? 0, hasPending: $1.counts.pending > 0)
             }
-            return found
         }
     }
 
@@ -38,8 +31,7 @@ extension LedgerReader {
                 SELECT s.id, r.batch, EXISTS (SELECT 1 FROM unsunk WHERE record = s.sequence)
                 FROM results s CROSS JOIN records r ON r.sequence = s.sequence WHERE s.id > ? ORDER BY s.id LIMIT ?
                 """)
-            query.bind(1, id)
-            query.bind(2, limit)
+            query.with(id, limit)
             var last: Int64?
             while try query.step(), query.integer(2) == 0 {
                 let batch = Int(query.integer(1)) - 1
@@ -107,8 +99,7 @@ extension LedgerReader {
             guard let index = names.index[batch] else { return [] }
             let query = try snapshot.prepare(
                 "SELECT record, shard FROM unsunk WHERE record > ? AND batch = ? ORDER BY record")
-            query.bind(1, afterSequence)
-            query.bind(2, index + 1)
+            query.with(afterSequence, index + 1)
             let row = try snapshot.prepare("SELECT \(RecordRow.columns) FROM records WHERE sequence = ?")
             var found: [(sequence: Int64, record: Record)] = []
             while found.count < limit, try query.step() {

@@ -50,9 +50,7 @@ extension LedgerReader {
     /// The open tasks of the live batches. Reads only the batches whose inventories have changed since `earlier`.
     package func openTasks(updating earlier: OpenTasks, layout: ShardLayout) throws(LedgerError) -> OpenTasks {
         try read { snapshot, names in
-            var versions: [Int: Int64] = [:]
-            let query = try snapshot.prepare("SELECT batch, version FROM inventory_versions")
-            while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
+            let versions: [Int: Int64] = try snapshot.inventoryVersions()
             var tasks = OpenTasks()
             for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
                 guard let version = versions[index] else { continue }

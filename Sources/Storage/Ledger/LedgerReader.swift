@@ -114,59 +114,22 @@ package final class LedgerReader: Sendable {
         try read { _, names in names.cachedBatches.map(\.batch).sorted { $0.id < $1.id } }
     }
 
-    /// Counters of every shard that holds records, all batches together, by shard.
-    package func shardCounts() throws(LedgerError) -> [(shard: ShardIndex, counts: OutcomeCounts)] {
-        try read { snapshot, _ in
-            let query = try snapshot.prepare(
-                """
-                SELECT shard, sum(pending), sum(failed), sum(cancelled), sum(done) FROM counts GROUP BY shard
-                HAVING sum(pending) + sum(failed) + sum(cancelled) + sum(done) > 0 ORDER BY shard
-                """)
-            var shards: [(shard: ShardIndex, counts: OutcomeCounts)] = []
-            while try query.step() {
-                var counts = OutcomeCounts()
-                for (outcome, column) in zip(Outcome.allCases, Int32(1)...) {
-                    counts[outcome] = Int(query.integer(column))
-                }
-                shards.append((ShardIndex(Int(query.integer(0))), counts))
-            }
-            return shards
-        }
-    }
-
     /// A job with its result, nil if it is not here.
     package func record(_ key: JobKey) throws(LedgerError) -> ReadRecord? {
-        try read { snapshot, names in
-            let query = try snapshot.prepare(Self.selection + " WHERE r.key = ?")
-            query.bind(1, key.bits)
-            return try query.step() ? try ReadRecord(columnsOf: query, names: names, bodies: bodies) : nil
-        }
+        try records([key]).first
     }
 
     /// Those of the keys whose jobs are here. Decodes no record and no result.
     package func known(_ keys: [JobKey]) throws(LedgerError) -> [JobKey] {
         try read { snapshot, _ in
             let query = try snapshot.prepare("SELECT 1 FROM records WHERE key = ?")
-            return try keys.filter { key in
-                defer { query.reset() }
-                query.bind(1, key.bits)
-                return try query.step()
-            }
+            return try keys.filter { try query.with($0.bits).hasRow() }
         }
     }
 
     /// Jobs with their results, in the order of their keys here; those that are not here are left out.
     package func records(_ keys: [JobKey]) throws(LedgerError) -> [ReadRecord] {
-        try read { snapshot, names in
-            let query = try snapshot.prepare(Self.selection + " WHERE r.key = ?")
-            var found: [ReadRecord] = []
-            for key in keys {
-                query.bind(1, key.bits)
-                if try query.step() { found.append(try ReadRecord(columnsOf: query, names: names, bodies: bodies)) }
-                query.reset()
-            }
-            return found
-        }
+        try records(where: "r.key", isAmong: keys.map(\.bits))
     }
 
     /// Jobs of a batch with an outcome (nil: any) in order of arrival, `sequence` after the given one; without results.
@@ -203,8 +166,7 @@ package final class LedgerReader: Sendable {
     ) throws(LedgerError) -> [ReadResult] {
         try read { snapshot, names in
             let query = try snapshot.prepare(Self.resultSelection + " WHERE s.id > ? ORDER BY s.id LIMIT ?")
-            query.bind(1, id)
-            query.bind(2, limit)
+            query.with(id, limit)
             var found: [ReadResult] = []
             var byteCount = 0
             while byteCount < byteLimit, try query.step() {
@@ -220,13 +182,10 @@ package final class LedgerReader: Sendable {
     func results(ids: [Int64]) throws(LedgerError) -> [ReadResult] {
         try read { snapshot, names in
             let query = try snapshot.prepare(Self.resultSelection + " AND r.result = s.id WHERE s.id = ?")
-            var found: [ReadResult] = []
-            for id in ids {
-                query.bind(1, id)
-                if try query.step() { found.append(try ReadResult(columnsOf: query, names: names, bodies: bodies)) }
-                query.reset()
+            return try ids.compactMap { id in
+                defer { query.reset() }
+                return try query.with(id).step() ? ReadResult(columnsOf: query, names: names, bodies: bodies) : nil
             }
-            return found
         }
     }
 
@@ -251,15 +210,19 @@ package final class LedgerReader: Sendable {
 
     /// Jobs by their sequence numbers, in the given order; those that are gone are left out.
     package func records(at sequences: [Int64]) throws(LedgerError) -> [ReadRecord] {
+        try records(where: "r.sequence", isAmong: sequences)
+    }
+
+    /// The record that has each value in a unique column, if there is one.
+    private func records(where column: String, isAmong values: [some SQLValue & Sendable]) throws(LedgerError)
+        -> [ReadRecord]
+    {
         try read { snapshot, names in
-            let query = try snapshot.prepare(Self.selection + " WHERE r.sequence = ?")
-            var found: [ReadRecord] = []
-            for sequence in sequences {
-                query.bind(1, sequence)
-                if try query.step() { found.append(try ReadRecord(columnsOf: query, names: names, bodies: bodies)) }
-                query.reset()
+            let query = try snapshot.prepare(Self.selection + " WHERE \(column) = ?")
+            return try values.compactMap { value in
+                defer { query.reset() }
+                return try query.with(value).step() ? ReadRecord(columnsOf: query, names: names, bodies: bodies) : nil
             }
-            return found
         }
     }
 
@@ -312,25 +275,17 @@ struct ReadNames: RowNames, Sendable {
     /// All batches, including removed ones. Element `i` is row `i + 1` of the table `batches`.
     let cachedBatches: [CachedBatch]
     let index: [BatchID: Int]
-    private let languages: [String]
-    private let nodes: [NodeID]
+    let languages: [String]
+    let nodes: [NodeID]
 
     init(_ snapshot: ReadSnapshot) throws(LedgerError) {
-        var cachedBatches: [CachedBatch] = []
-        let batches = try snapshot.prepare("SELECT \(CachedBatch.columns) FROM batches ORDER BY id")
-        while try batches.step() { cachedBatches.append(try CachedBatch(columnsOf: batches)) }
-        var languages: [String] = []
-        let specifications = try snapshot.prepare("SELECT specification FROM languages ORDER BY id")
-        while try specifications.step() { languages.append(specifications.text(0)) }
-        var nodes: [NodeID] = []
-        let nodeRows = try snapshot.prepare("SELECT node FROM nodes ORDER BY id")
-        while try nodeRows.step() {
-            guard let bits = nodeRows.bits(0) else { throw .corrupt("a row of nodes is damaged") }
-            nodes.append(NodeID(bits))
+        cachedBatches = try snapshot.prepare("SELECT \(CachedBatch.columns) FROM batches ORDER BY id").rows(
+            CachedBatch.init(columnsOf:))
+        languages = try snapshot.prepare("SELECT specification FROM languages ORDER BY id").rows { $0.text(0) }
+        nodes = try snapshot.prepare("SELECT node FROM nodes ORDER BY id").rows { row throws(LedgerError) in
+            guard let bits = row.bits(0) else { throw .corrupt("a row of nodes is damaged") }
+            return NodeID(bits)
         }
-        self.cachedBatches = cachedBatches
-        self.nodes = nodes
-        self.languages = languages
         index = Dictionary(
             zip(cachedBatches.map(\.batch.id), cachedBatches.indices), uniquingKeysWith: { first, _ in first })
     }
@@ -339,16 +294,8 @@ struct ReadNames: RowNames, Sendable {
         cachedBatches.indices.contains(Int(row - 1)) ? cachedBatches[Int(row - 1)].batch.id : nil
     }
 
-    func language(_ row: Int64) -> String? {
-        languages.indices.contains(Int(row - 1)) ? languages[Int(row - 1)] : nil
-    }
-
     /// The row of `nodes` of a node; nil when nothing names it.
     func row(of node: NodeID) -> Int64? { nodes.firstIndex(of: node).map { Int64($0 + 1) } }
-
-    func node(_ row: Int64) -> NodeID? {
-        nodes.indices.contains(Int(row - 1)) ? nodes[Int(row - 1)] : nil
-    }
 }
 
 extension LedgerError {

@@ -16,8 +16,16 @@ struct RecordRow {
 /// Names behind the small numbers in rows: the same for the writer and for readers.
 protocol RowNames {
     func batchID(_ row: Int64) -> BatchID?
-    func language(_ row: Int64) -> String?
-    func node(_ row: Int64) -> NodeID?
+    var languages: [String] { get }
+    var nodes: [NodeID] { get }
+}
+
+extension RowNames {
+    func language(_ row: Int64) -> String? {
+        languages.indices.contains(Int(row - 1)) ? languages[Int(row - 1)] : nil
+    }
+
+    func node(_ row: Int64) -> NodeID? { nodes.indices.contains(Int(row - 1)) ? nodes[Int(row - 1)] : nil }
 }
 
 /// The small numbers that a row has for names.
@@ -133,11 +141,7 @@ extension RecordRow {
         if let digest = record.resultDigest { statement.bind(17, digest) } else { statement.bindNull(17) }
         statement.bind(18, isDivergent ? 1 : 0)
         statement.bind(19, checksum(numbers))
-        if let failure = record.lastFailure {
-            statement.bind(20, failure.failure.detail)
-        } else {
-            statement.bindNull(20)
-        }
+        statement.bind(20, record.lastFailure?.failure.detail)
         statement.bind(21, numbers.runner)
         statement.bind(22, numbers.origin)
         if let tag = specification.fingerprint?.tag { statement.bind(23, tag) } else { statement.bindNull(23) }

@@ -80,40 +80,27 @@ extension SQLiteLedger {
 
     /// The next records of a batch, in order of arrival.
     func rows(of index: Int, from sequence: Int64, limit: Int) throws(LedgerError) -> [RecordRow] {
-        var found: [RecordRow] = []
-        let query = statements.removedRecords
-        query.bind(1, sequence)
-        query.bind(2, cache.batches[index].lastSequence)
-        query.bind(3, index + 1)
-        query.bind(4, limit)
-        while try query.step() { found.append(try RecordRow(columnsOf: query, names: cache)) }
-        return found
+        try statements.removedRecords.with(sequence, cache.batches[index].lastSequence, index + 1, limit)
+            .rows { row throws(LedgerError) in try RecordRow(columnsOf: row, names: cache) }
     }
 
     /// Deletes the outbox entries of a record.
     func dropOwed(_ row: RecordRow, batch: Int) throws(LedgerError) {
         let entries = try owed(row.sequence, batch: batch)
         guard !entries.isEmpty else { return }
-        statements.deleteOwedRecord.bind(1, row.sequence)
-        try statements.deleteOwedRecord.run()
+        try statements.deleteOwedRecord.with(row.sequence).run()
         for entry in entries { cache.owe(batch: batch, to: Int(entry.target) - 1, by: -1) }
     }
 
     private func dropOrigins(of index: Int, limit: Int) throws(LedgerError) -> Int {
-        var doomed: [Bits128] = []
-        let query = statements.originsOfBatch
-        query.bind(1, cache.batches[index].droppedOrigins?.bits.bytes ?? [])
-        query.bind(2, index + 1)
-        query.bind(3, limit)
-        while try query.step() {
-            guard let key = query.bits(0) else { throw .corrupt("a row of origins is damaged") }
-            doomed.append(key)
+        let after: [UInt8] = cache.batches[index].droppedOrigins?.bits.bytes ?? []
+        let doomed: [Bits128] = try statements.originsOfBatch.with(after, index + 1, limit).rows {
+            row throws(LedgerError) in
+            guard let key = row.bits(0) else { throw .corrupt("a row of origins is damaged") }
+            return key
         }
         guard let last = doomed.last else { throw .corrupt("the counters of batch \(index + 1) name missing origins") }
-        for key in doomed {
-            statements.deleteOrigin.bind(1, key)
-            try statements.deleteOrigin.run()
-        }
+        for key in doomed { try statements.deleteOrigin.with(key).run() }
         // No key of a removed batch is noted any more: what was scanned need not be scanned again.
         cache.batches[index].droppedOrigins = JobKey(last)
         cache.noteOrigins(batch: index, by: -doomed.count)
@@ -127,17 +114,11 @@ extension SQLiteLedger {
         try writing { () throws(LedgerError) in
             guard let location = try location(of: key) else { throw .invalid("job \(key) is owed, but not here") }
             let targetRow = try nodeRow(target)
-            statements.deleteOwed.bind(1, location.sequence)
-            statements.deleteOwed.bind(2, targetRow)
-            try statements.deleteOwed.run()
+            try statements.deleteOwed.with(location.sequence, targetRow).run()
             let isNew = connection.changeCount == 0
             let sequence = cache.nextOwed
-            statements.insertOwed.bind(1, sequence)
-            statements.insertOwed.bind(2, location.sequence)
-            statements.insertOwed.bind(3, targetRow)
-            statements.insertOwed.bind(
-                4, OutboxRow.checksum(sequence: sequence, record: location.sequence, target: targetRow))
-            try statements.insertOwed.run()
+            let checksum: Int64 = OutboxRow.checksum(sequence: sequence, record: location.sequence, target: targetRow)
+            try statements.insertOwed.with(sequence, location.sequence, targetRow, checksum).run()
             cache.nextOwed += 1
             if isNew { cache.owe(batch: location.batch, to: Int(targetRow) - 1, by: 1) }
             return sequence
@@ -149,18 +130,11 @@ extension SQLiteLedger {
     ) throws(LedgerError) -> [OutboxEntry] {
         try reading { () throws(LedgerError) in
             guard limit > 0, let index = cache.nodeIndex[target], cache.owedTo[index] > 0 else { return [] }
-            let statement = statements.owedTo
-            statement.bind(1, index + 1)
-            statement.bind(2, afterSequence)
-            statement.bind(3, limit)
-            defer { statement.reset() }
-            var entries: [OutboxEntry] = []
-            while try statement.step() {
+            return try statements.owedTo.with(index + 1, afterSequence, limit).rows { statement throws(LedgerError) in
                 let row = try OutboxRow(columnsOf: statement)
                 guard let bits = statement.bits(4) else { throw .corrupt("an outbox entry names a damaged record") }
-                entries.append(OutboxEntry(sequence: row.sequence, key: JobKey(bits), target: target))
+                return OutboxEntry(sequence: row.sequence, key: JobKey(bits), target: target)
             }
-            return entries
         }
     }
 
@@ -169,10 +143,7 @@ extension SQLiteLedger {
             guard let location = try location(of: entry.key), let target = cache.nodeIndex[entry.target] else {
                 return false
             }
-            statements.acknowledgeOwed.bind(1, entry.sequence)
-            statements.acknowledgeOwed.bind(2, location.sequence)
-            statements.acknowledgeOwed.bind(3, target + 1)
-            try statements.acknowledgeOwed.run()
+            try statements.acknowledgeOwed.with(entry.sequence, location.sequence, target + 1).run()
             guard connection.changeCount > 0 else { return false }
             cache.owe(batch: location.batch, to: target, by: -1)
             return true
@@ -204,18 +175,13 @@ extension SQLiteLedger {
     /// The outbox entries of a record.
     func owed(_ record: Int64, batch: Int) throws(LedgerError) -> [OutboxRow] {
         guard cache.batches[batch].owed > 0 else { return [] }
-        let statement = statements.pendingRecipients
-        statement.bind(1, record)
-        defer { statement.reset() }
-        var entries: [OutboxRow] = []
-        while try statement.step() {
+        return try statements.pendingRecipients.with(record).rows { statement throws(LedgerError) in
             let entry = try OutboxRow(columnsOf: statement)
             guard cache.node(entry.target) != nil else {
                 throw .corrupt("outbox entry \(entry.sequence) names a node that is not known")
             }
-            entries.append(entry)
+            return entry
         }
-        return entries
     }
 
     /// Finds the row and batch of a job's record, from `locations` if possible. Returns nil if there is no record.
@@ -233,9 +199,7 @@ extension SQLiteLedger {
     func nodeRow(_ node: NodeID) throws(LedgerError) -> Int64 {
         if let index = cache.nodeIndex[node] { return Int64(index + 1) }
         let row = cache.nodes.count + 1
-        statements.insertNode.bind(1, row)
-        statements.insertNode.bind(2, node.bits)
-        try statements.insertNode.run()
+        try statements.insertNode.with(row, node.bits).run()
         cache.nodeIndex[node] = row - 1
         cache.nodes.append(node)
         cache.owedTo.append(0)
@@ -246,38 +210,26 @@ extension SQLiteLedger {
 
     package func setting(_ name: String) throws(LedgerError) -> String? {
         try reading { () throws(LedgerError) in
-            statements.setting.bind(1, name)
-            defer { statements.setting.reset() }
-            return try statements.setting.step() ? statements.setting.text(0) : nil
+            try statements.setting.with(name).rows { $0.text(0) }.first
         }
     }
 
     package func setSetting(_ name: String, to value: String) throws(LedgerError) {
         try writing { () throws(LedgerError) in
-            statements.setSetting.bind(1, name)
-            statements.setSetting.bind(2, value)
-            try statements.setSetting.run()
+            try statements.setSetting.with(name, value).run()
         }
     }
 
     package func settings(withPrefix prefix: String) throws(LedgerError) -> [(name: String, value: String)] {
         try reading { () throws(LedgerError) in
             // Names are ASCII: what begins so stands between the prefix and the prefix with "~" behind it.
-            statements.settingsBetween.bind(1, prefix)
-            statements.settingsBetween.bind(2, prefix + "~")
-            defer { statements.settingsBetween.reset() }
-            var found: [(name: String, value: String)] = []
-            while try statements.settingsBetween.step() {
-                found.append((name: statements.settingsBetween.text(0), value: statements.settingsBetween.text(1)))
-            }
-            return found
+            try statements.settingsBetween.with(prefix, prefix + "~").rows { (name: $0.text(0), value: $0.text(1)) }
         }
     }
 
     package func removeSetting(_ name: String) throws(LedgerError) {
         try writing { () throws(LedgerError) in
-            statements.removeSetting.bind(1, name)
-            try statements.removeSetting.run()
+            try statements.removeSetting.with(name).run()
         }
     }
 
@@ -295,11 +247,9 @@ extension SQLiteLedger {
             ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard)
         }
         for (cell, change) in cells {
-            let statement = statements.addCounts
-            statement.bind(1, cell.batch + 1)
-            statement.bind(2, cell.shard)
-            for (outcome, index) in zip(Outcome.allCases, Int32(3)...) { statement.bind(index, change[outcome]) }
-            try statement.run()
+            try statements.addCounts.with(
+                cell.batch + 1, cell.shard, change.pending, change.failed, change.cancelled, change.done
+            ).run()
         }
         cache.shardChanges.removeAll(keepingCapacity: true)
         try cache.partChanges.add(to: connection)
@@ -313,8 +263,6 @@ extension SQLiteLedger {
 
     private func flush(_ name: String, _ value: Int64, _ old: Int64?) throws(LedgerError) {
         guard value != old else { return }
-        statements.setMeta.bind(1, value)
-        statements.setMeta.bind(2, name)
-        try statements.setMeta.run()
+        try statements.setMeta.with(value, name).run()
     }
 }

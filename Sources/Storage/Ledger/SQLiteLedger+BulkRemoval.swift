@@ -70,8 +70,9 @@ extension SQLiteLedger {
             WHERE sequence >= ? AND sequence <= ? AND +batch IN (\(live.map { "\($0 + 1)" }.joined(separator: ",")))
             ORDER BY sequence
             """)
-        query.bind(1, live.map { cache.batches[$0].firstSequence }.min() ?? 0)
-        query.bind(2, live.map { cache.batches[$0].lastSequence }.max() ?? 0)
+        query.with(
+            live.map { cache.batches[$0].firstSequence }.min() ?? 0,
+            live.map { cache.batches[$0].lastSequence }.max() ?? 0)
         var kept: [(row: RecordRow, batch: Int)] = []
         while try query.step() {
             let row = try RecordRow(columnsOf: query, names: cache)

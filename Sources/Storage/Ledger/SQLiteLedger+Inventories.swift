@@ -108,26 +108,20 @@ extension SQLiteLedger {
     package func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
         try reading { () throws(LedgerError) in
             guard let index = cache.batchIndex[batch] else { return [] }
-            let query = statements.inventories.keys
-            query.bind(1, layout.keyRange(shard: cell.shard, bucket: 0).lowerBound.bits)
-            query.bind(2, layout.keyRange(shard: cell.shard, bucket: ShardLayout.bucketCount - 1).upperBound.bits)
-            query.bind(3, index + 1)
-            query.bind(4, cell.holdsParts ? 1 : 0)
-            defer { query.reset() }
-            var keys: [HeldKey] = []
-            while try query.step() {
+            let first: JobKey = layout.keyRange(shard: cell.shard, bucket: 0).lowerBound
+            let last: JobKey = layout.keyRange(shard: cell.shard, bucket: ShardLayout.bucketCount - 1).upperBound
+            let query = statements.inventories.keys.with(first.bits, last.bits, index + 1, cell.holdsParts)
+            return try query.rows { query throws(LedgerError) in
                 guard let bits = query.bits(0), let cohorts = CohortRange(packed: UInt64(bitPattern: query.integer(1)))
                 else { throw .corrupt("a record of batch \(index + 1) is damaged") }
-                keys.append(HeldKey(key: JobKey(bits), cohorts: cohorts))
+                return HeldKey(key: JobKey(bits), cohorts: cohorts)
             }
-            return keys
         }
     }
 
     /// Forgets the inventory of a batch that was removed.
     func dropInventory(of index: Int) throws(LedgerError) {
-        statements.inventories.dropInventory.bind(1, index + 1)
-        try statements.inventories.dropInventory.run()
+        try statements.inventories.dropInventory.with(index + 1).run()
         inventories.inventories[index] = nil
         inventories.changedRows[index] = []
     }
@@ -145,14 +139,10 @@ extension SQLiteLedger {
                 let cell = InventoryCell(rawValue: row)
                 let isSubmissions = row == InventoryRows.submissionsCell
                 let body = (isSubmissions ? inventory.submissionsOnly : Inventory(cells: [cell: inventory[cell]])).bytes
-                statements.setInventory.bind(1, index + 1)
-                statements.setInventory.bind(2, row)
-                statements.setInventory.bind(3, InventoryRows.checksum(batch: index, body: body))
-                statements.setInventory.bind(4, body)
-                try statements.setInventory.run()
+                try statements.setInventory.with(index + 1, row, InventoryRows.checksum(batch: index, body: body), body)
+                    .run()
             }
-            statements.raiseVersion.bind(1, index + 1)
-            try statements.raiseVersion.run()
+            try statements.raiseVersion.with(index + 1).run()
         }
         inventories.holdingChanges = [:]
         inventories.changedRows = [:]

@@ -10,8 +10,7 @@ extension SQLiteLedger {
 
     package func result(_ key: JobKey) throws(LedgerError) -> StoredResult? {
         try reading { () throws(LedgerError) in
-            let statement = statements.resultByKey
-            statement.bind(1, key.bits)
+            let statement = statements.resultByKey.with(key.bits)
             defer { statement.reset() }
             guard try statement.step() else { return nil }
             return try StoredResult(columnsOf: statement, bodies: bodies)
@@ -84,9 +83,8 @@ extension SQLiteLedger {
         let outcome = stored.body.withUnsafeBytes { body in
             Result { () throws(LedgerError) in
                 let file = body.count > BodyFiles.inlineByteCount ? try bodies.store(body) : nil
-                statement.bind(1, id)
-                statement.bind(2, sequence)
-                statement.bind(3, StoredResult.checksum(sequence: sequence, digest: stored.digest, body: body))
+                statement.with(
+                    id, sequence, StoredResult.checksum(sequence: sequence, digest: stored.digest, body: body))
                 if let file {
                     statement.bindBorrowed(4, UnsafeRawBufferPointer(start: nil, count: 0))
                     statement.bind(5, file)
@@ -105,23 +103,19 @@ extension SQLiteLedger {
     /// Deletes a row of `results`; its file goes after the commit.
     private func deleteResult(_ id: Int64) throws(LedgerError) {
         try doomFile(ofResult: id)
-        statements.deleteResult.bind(1, id)
-        try statements.deleteResult.run()
+        try statements.deleteResult.with(id).run()
     }
 
     /// The file of a row of `results`, where it has one, goes after the commit.
     func doomFile(ofResult id: Int64) throws(LedgerError) {
-        let query = statements.fileOfResult
-        query.bind(1, id)
+        let query = statements.fileOfResult.with(id)
         defer { query.reset() }
         if try query.step(), !query.isNull(0) { bodies.doom(query.bytes(0)) }
     }
 
     /// Whether a row of `results` names a file.
     func isNamed(_ file: [UInt8]) throws(LedgerError) -> Bool {
-        statements.resultOfFile.bind(1, file)
-        defer { statements.resultOfFile.reset() }
-        return try statements.resultOfFile.step()
+        try statements.resultOfFile.with(file).hasRow()
     }
 
     private func insert(_ row: RecordRow, batch: Int) throws(LedgerError) {
@@ -151,8 +145,7 @@ extension SQLiteLedger {
 
     /// Removes a record that nobody is owed any more, with its result.
     func delete(_ row: RecordRow, batch: Int) throws(LedgerError) {
-        statements.deleteRecord.bind(1, row.sequence)
-        try statements.deleteRecord.run()
+        try statements.deleteRecord.with(row.sequence).run()
         if let result = row.resultID {
             try deleteResult(result)
         }
@@ -197,9 +190,7 @@ extension SQLiteLedger {
     private func languageRow(_ specification: String) throws(LedgerError) -> Int64 {
         if let index = cache.languageIndex[specification] { return Int64(index + 1) }
         let row = cache.languages.count + 1
-        statements.insertLanguage.bind(1, row)
-        statements.insertLanguage.bind(2, specification)
-        try statements.insertLanguage.run()
+        try statements.insertLanguage.with(row, specification).run()
         cache.languageIndex[specification] = row - 1
         cache.languages.append(specification)
         return Int64(row)
@@ -224,19 +215,13 @@ extension SQLiteLedger {
             }
             guard limit > 0 else { return [] }
             guard let position else {
-                statements.queueFront.bind(1, limit)
-                try take(statements.queueFront)
+                try take(statements.queueFront.with(limit))
                 return found
             }
             // Two walks of the index instead of one condition with OR, which SQLite would answer by a scan.
-            statements.queueSame.bind(1, position.priority)
-            statements.queueSame.bind(2, position.sequence)
-            statements.queueSame.bind(3, limit)
-            try take(statements.queueSame)
+            try take(statements.queueSame.with(position.priority, position.sequence, limit))
             guard found.count < limit else { return found }
-            statements.queueBelow.bind(1, position.priority)
-            statements.queueBelow.bind(2, limit - found.count)
-            try take(statements.queueBelow)
+            try take(statements.queueBelow.with(position.priority, limit - found.count))
             return found
         }
     }
@@ -259,13 +244,10 @@ extension SQLiteLedger {
                     afterSequence: afterSequence,
                     limit: limit)
             else { return [] }
-            defer { statement.reset() }
-            var found: [(sequence: Int64, record: Record)] = []
-            while try statement.step() {
+            return try statement.rows { statement throws(LedgerError) in
                 let row = try RecordRow(columnsOf: statement, names: cache)
-                found.append((row.sequence, row.record))
+                return (row.sequence, row.record)
             }
-            return found
         }
     }
 }
@@ -303,9 +285,7 @@ struct RecordListing {
         _ statement: SQLStatement, batchRow: Int64, cachedBatch: CachedBatch, afterSequence: Int64, limit: Int
     ) -> Bool {
         guard (outcome.map { cachedBatch.counts[$0] } ?? cachedBatch.counts.total) > 0 else { return false }
-        statement.bind(1, max(afterSequence, cachedBatch.firstSequence - 1))
-        statement.bind(2, cachedBatch.lastSequence)
-        statement.bind(3, batchRow)
+        statement.with(max(afterSequence, cachedBatch.firstSequence - 1), cachedBatch.lastSequence, batchRow)
         if let outcome { statement.bind(4, Int64(outcome.rawValue)) }
         statement.bind(outcome == nil ? 4 : 5, limit)
         return true

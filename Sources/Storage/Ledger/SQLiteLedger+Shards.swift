@@ -15,14 +15,8 @@ extension SQLiteLedger {
     package func stamps(in range: ClosedRange<JobKey>, limit: Int) throws(LedgerError) -> [RecordStamp] {
         try reading { () throws(LedgerError) in
             guard limit > 0 else { return [] }
-            let statement = statements.stamps
-            statement.bind(1, range.lowerBound.bits)
-            statement.bind(2, range.upperBound.bits)
-            statement.bind(3, limit)
-            defer { statement.reset() }
-            var found: [RecordStamp] = []
-            while try statement.step() { found.append(try RecordRow(columnsOf: statement, names: cache).record.stamp) }
-            return found
+            return try statements.stamps.with(range.lowerBound.bits, range.upperBound.bits, limit)
+                .rows { row throws(LedgerError) in try RecordRow(columnsOf: row, names: cache).record.stamp }
         }
     }
 
@@ -55,9 +49,7 @@ extension SQLiteLedger {
 
     private func noteOrigin(of key: JobKey, batch: Int) throws(LedgerError) {
         guard !cache.batches[batch].batch.isRemoved else { return }
-        statements.noteOrigin.bind(1, key.bits)
-        statements.noteOrigin.bind(2, batch + 1)
-        try statements.noteOrigin.run()
+        try statements.noteOrigin.with(key.bits, batch + 1).run()
         if connection.changeCount > 0 { cache.noteOrigins(batch: batch, by: 1) }
     }
 

@@ -9,16 +9,10 @@ extension SQLiteLedger {
     package func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
         try reading { () throws(LedgerError) in
             guard limit > 0, cache.undeliveredCount > 0 else { return [] }
-            let statement = statements.listUndelivered
-            statement.bind(1, afterSequence)
-            statement.bind(2, limit)
-            defer { statement.reset() }
-            var found: [(sequence: Int64, key: JobKey)] = []
-            while try statement.step() {
-                guard let key = statement.bits(1) else { throw .corrupt("record \(statement.integer(0)) has no key") }
-                found.append((statement.integer(0), JobKey(key)))
+            return try statements.listUndelivered.with(afterSequence, limit).rows { row throws(LedgerError) in
+                guard let key = row.bits(1) else { throw .corrupt("record \(row.integer(0)) has no key") }
+                return (row.integer(0), JobKey(key))
             }
-            return found
         }
     }
 
@@ -36,9 +30,7 @@ extension SQLiteLedger {
     }
 
     private func isUndelivered(_ sequence: Int64) throws(LedgerError) -> Bool {
-        statements.isUndelivered.bind(1, sequence)
-        defer { statements.isUndelivered.reset() }
-        return try statements.isUndelivered.step()
+        try statements.isUndelivered.with(sequence).hasRow()
     }
 
     /// Records that the sink has a job's record, and replaces its result with `stub` unless that is nil. Returns
@@ -48,8 +40,7 @@ extension SQLiteLedger {
         try writing { () throws(LedgerError) in
             guard let row = try row(key), try isUndelivered(row.sequence) else { return false }
             try MergeDecision.check(stub: stub, of: row.record)
-            statements.deleteUndelivered.bind(1, row.sequence)
-            try statements.deleteUndelivered.run()
+            try statements.deleteUndelivered.with(row.sequence).run()
             cache.undeliveredCount -= 1
             if let stub, let result = row.resultID { try replace(result, of: row.sequence, by: stub) }
             return true
@@ -83,29 +74,22 @@ extension SQLiteLedger {
     func setUndelivered(_ row: RecordRow, batch: Int, _ isUndelivered: Bool) throws(LedgerError) {
         guard isUndelivered else {
             guard cache.undeliveredCount > 0 else { return }
-            statements.deleteUndelivered.bind(1, row.sequence)
-            try statements.deleteUndelivered.run()
+            try statements.deleteUndelivered.with(row.sequence).run()
             cache.undeliveredCount -= connection.changeCount
             return
         }
-        statements.addUndelivered.bind(1, row.sequence)
-        statements.addUndelivered.bind(2, batch + 1)
-        statements.addUndelivered.bind(3, layout.shard(of: row.record.key).rawValue)
-        try statements.addUndelivered.run()
+        try statements.addUndelivered.with(row.sequence, batch + 1, layout.shard(of: row.record.key).rawValue).run()
         cache.undeliveredCount += connection.changeCount
     }
 
     /// Marks all ended records of a batch as undelivered after its sink has changed, or none if it has no sink now.
     /// This happens only if two nodes created the batch at the same moment, so there are few records yet.
     func resetUndelivered(batch: Int) throws(LedgerError) {
-        statements.deleteUndeliveredOfBatch.bind(1, batch + 1)
-        try statements.deleteUndeliveredOfBatch.run()
+        try statements.deleteUndeliveredOfBatch.with(batch + 1).run()
         cache.undeliveredCount -= connection.changeCount
         guard cache.batches[batch].batch.sink != nil else { return }
         let query = statements.endedOfBatch
-        query.bind(1, cache.batches[batch].firstSequence)
-        query.bind(2, cache.batches[batch].lastSequence)
-        query.bind(3, batch + 1)
+        query.with(cache.batches[batch].firstSequence, cache.batches[batch].lastSequence, batch + 1)
         defer { query.reset() }
         while try query.step() {
             try setUndelivered(try RecordRow(columnsOf: query, names: cache), batch: batch, true)

@@ -58,12 +58,6 @@ package struct LedgerOpening: Hashable, Sendable {
     /// Schema version that was brought forward; nil where nothing was to do.
     package var migratedFrom: Int?
     package var events: [LedgerEvent] = []
-
-    package init(wasClosedCleanly: Bool, migratedFrom: Int? = nil, events: [LedgerEvent] = []) {
-        self.wasClosedCleanly = wasClosedCleanly
-        self.migratedFrom = migratedFrom
-        self.events = events
-    }
 }
 
 /// Where a record is stored: its row in `records`, and the index of its batch in `LedgerCache.batches`.

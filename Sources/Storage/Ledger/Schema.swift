@@ -26,12 +26,6 @@ package struct Schema: Sendable {
         }
     }
 
-    package init(version: Int, creation: String, migrations: [Int: Migration]) {
-        self.version = version
-        self.creation = creation
-        self.migrations = migrations
-    }
-
     /// A new version needs both a migration and the same change in `tables`; MigrationTests compares their results.
     package static let current = Schema(
         version: 13, creation: tables,
@@ -167,17 +161,15 @@ package struct Schema: Sendable {
             "SELECT \(firstOptions), \(CachedBatch.firstColumns), id FROM batches ORDER BY id")
         let setBatch = try connection.prepare("UPDATE batches SET checksum = ? WHERE id = ?")
         while try batches.step() {
-            setBatch.bind(1, try CachedBatch(firstColumnsOf: batches).checksum)
-            setBatch.bind(2, batches.integer(CachedBatch.firstColumnCount))
-            try setBatch.run()
+            try setBatch.with(
+                try CachedBatch(firstColumnsOf: batches).checksum, batches.integer(CachedBatch.firstColumnCount)
+            ).run()
         }
         let entries = try connection.prepare("SELECT sequence, record, target FROM outbox ORDER BY sequence")
         let setEntry = try connection.prepare("UPDATE outbox SET checksum = ? WHERE sequence = ?")
         while try entries.step() {
             let (sequence, record, target) = (entries.integer(0), entries.integer(1), entries.integer(2))
-            setEntry.bind(1, OutboxRow.checksum(sequence: sequence, record: record, target: target))
-            setEntry.bind(2, sequence)
-            try setEntry.run()
+            try setEntry.with(OutboxRow.checksum(sequence: sequence, record: record, target: target), sequence).run()
         }
     }
 

@@ -195,10 +195,7 @@ package struct SearchConnection {
                 ORDER BY words.rowid DESC LIMIT \(limit))
             ORDER BY score, id DESC
             """)
-        query.bind(1, pattern)
-        var candidates: [Int64] = []
-        while try query.step() { candidates.append(query.integer(0)) }
-        return candidates
+        return try query.with(pattern).rows { $0.integer(0) }
     }
 
     /// Adds the pages of the first candidates that still count, with what is shown of them.
@@ -242,9 +239,7 @@ package struct SearchConnection {
         let insert = try connection.prepare("INSERT INTO temp.hit(rowid, text) VALUES (?, ?)")
         for (index, page) in pages.enumerated() where !page.isEmpty {
             words.addTokens(to: extra, from: text.starts[index])
-            insert.bind(1, index)
-            insert.bind(2, page)
-            try insert.run()
+            try insert.with(index, page).run()
         }
         let each = try connection.prepare(
             """
@@ -252,8 +247,7 @@ package struct SearchConnection {
                 highlight(hit, 0, char(2), char(3))
             FROM temp.hit WHERE hit MATCH ? ORDER BY rowid
             """)
-        each.bind(1, Script.isUnspaced(pages) ? Self.snippetCharacterCount : Self.snippetWordCount)
-        each.bind(2, pattern)
+        each.with(Script.isUnspaced(pages) ? Self.snippetCharacterCount : Self.snippetWordCount, pattern)
         var matches: [Match] = []
         while try each.step() {
             let (page, marked): (Int, String) = (Int(each.integer(0)), each.text(2))
@@ -263,9 +257,7 @@ package struct SearchConnection {
         guard matches.isEmpty, pages.count > 1 else { return matches }
         // The words are on several pages: that with most of them is named.
         words.addTokens(to: extra, from: 0)
-        insert.bind(1, pages.count)
-        insert.bind(2, text.joined)
-        try insert.run()
+        try insert.with(pages.count, text.joined).run()
         let all = try connection.prepare("SELECT highlight(hit, 0, char(2), char(3)) FROM temp.hit WHERE hit MATCH ?")
         all.bind(1, pattern)
         guard try all.step() else { return [] }

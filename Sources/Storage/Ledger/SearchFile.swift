@@ -81,9 +81,7 @@ package final class SearchFile {
                 CREATE TABLE vocabulary(word BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
                 PRAGMA user_version = \(version);
                 """)
-            let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
-            insert.bind(1, owner)
-            try insert.run()
+            try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)").with(owner).run()
         }
     }
 
@@ -129,8 +127,7 @@ package final class SearchFile {
         guard !words.isEmpty else { return }
         let insert = try connection.cached("INSERT OR IGNORE INTO vocabulary VALUES (?)")
         for word in words {
-            insert.bind(1, word)
-            try insert.run()
+            try insert.with(word).run()
         }
     }
 

@@ -113,9 +113,7 @@ struct ShardCounters {
         }
         try connection.execute("DELETE FROM digests")
         let insert = try connection.prepare("INSERT INTO digests(checksum, body) VALUES (?, ?)")
-        insert.bind(1, Self.checksum(body))
-        insert.bind(2, body)
-        try insert.run()
+        try insert.with(Self.checksum(body), body).run()
     }
 
     /// What a stored row was worth.

@@ -98,10 +98,7 @@ struct ShardSums: Equatable {
             "INSERT INTO \(table.rawValue) VALUES (?, ?, ?) "
                 + "ON CONFLICT(batch, shard) DO UPDATE SET count = count + excluded.count")
         for (cell, count) in cells.sorted(by: { ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard) }) {
-            statement.bind(1, cell.batch + 1)
-            statement.bind(2, cell.shard)
-            statement.bind(3, count)
-            try statement.run()
+            try statement.with(cell.batch + 1, cell.shard, count).run()
         }
     }
 }

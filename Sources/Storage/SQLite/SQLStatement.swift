@@ -89,6 +89,17 @@ package final class SQLStatement {
         note(code)
     }
 
+    /// Binds the first parameters, in order.
+    @discardableResult
+    package func with<each Value: SQLValue>(_ values: repeat each Value) -> SQLStatement {
+        var index: Int32 = 1
+        for value in repeat each values {
+            value.bind(to: self, at: index)
+            index += 1
+        }
+        return self
+    }
+
     private static func bindBlob(
         _ statement: OpaquePointer, _ index: Int32, _ bytes: UnsafeRawBufferPointer,
         _ destructor: sqlite3_destructor_type?
@@ -126,6 +137,20 @@ package final class SQLStatement {
     /// Runs a statement to its end, whatever rows it has.
     package func run() throws(LedgerError) {
         while try step() {}
+    }
+
+    /// Whether there is a row. Leaves the statement reset.
+    package func hasRow() throws(LedgerError) -> Bool {
+        defer { reset() }
+        return try step()
+    }
+
+    /// What `read` makes of each row. Leaves the statement reset.
+    package func rows<Row>(_ read: (SQLStatement) throws(LedgerError) -> Row) throws(LedgerError) -> [Row] {
+        defer { reset() }
+        var rows: [Row] = []
+        while try step() { rows.append(try read(self)) }
+        return rows
     }
 
     /// Leaves the rows that are left and releases what they hold.

@@ -1,4 +1,6 @@
-// Parameters for statements outside the ledger's hot path, which binds its own.
+// Parameters of statements. The ledger's records, which are its hot path, bind their own.
+
+import ClusterModel
 
 /// A value that a statement can take.
 package protocol SQLValue {
@@ -23,5 +25,9 @@ extension String: SQLValue {
 }
 
 extension [UInt8]: SQLValue {
+    package func bind(to statement: SQLStatement, at index: Int32) { statement.bind(index, self) }
+}
+
+extension Bits128: SQLValue {
     package func bind(to statement: SQLStatement, at index: Int32) { statement.bind(index, self) }
 }
