@@ -1,9 +1,10 @@
 // What this node has to do, from what a metadata service says and the time; no socket, no clock.
 
-import CloudMetadata
 import ClusterModel
 import TestHarness
 import Testing
+
+@testable import CloudMetadata
 
 /// A reader at 12:00:00 of some day, and an hour on its monotonic clock.
 private struct Reading {

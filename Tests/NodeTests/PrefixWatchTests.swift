@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 @testable import NodeServices
-import ObjectStorage
 import Synchronization
 import TestHarness
 import Testing
 import Wire
+
+@testable import ObjectStorage
 
 /// A prefix in memory.
 private final class ScriptedPrefix: PrefixLister {

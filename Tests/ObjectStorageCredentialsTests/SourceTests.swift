@@ -4,9 +4,10 @@ import CloudMetadata
 import Foundation
 import Glibc
 import MetadataFixture
-import ObjectStorage
 import TestHarness
 import Testing
+
+@testable import ObjectStorage
 
 @Suite(.waits) struct EnvironmentTests {
     @Test func `keys of the environment, with and without a session`() async throws {

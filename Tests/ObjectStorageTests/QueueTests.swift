@@ -2,10 +2,11 @@
 
 import ClusterModel
 import MetadataFixture
-import ObjectStorage
 import Synchronization
 import TestHarness
 import Testing
+
+@testable import ObjectStorage
 
 @Suite("A queue", .waits)
 struct QueueTests {

@@ -30,7 +30,6 @@ import Testing
         let received = try #require(next(right))
         #expect(received.bytes == [1, 2, 3])
         #expect(received.from == left.localEndpoint)
-        #expect(left.statistics.sentCount == 1 && right.statistics.receivedByteCount == 3)
         #expect(left.receiveBufferByteCount > 0)
     }
 
@@ -53,16 +52,12 @@ import Testing
         let received = try #require(next(right, capacity: 1_400))
         #expect(received.count == 3_000)
         #expect(received.bytes.count == 1_400)
-        #expect(right.statistics.truncatedCount == 1)
     }
 
-    @Test func `what the kernel does not take is counted by reason and never blocks`() throws {
+    @Test func `what the kernel does not take is reported and never blocks`() throws {
         let socket = try DatagramSocket(endpoint: Loopback.ipv4)
         #expect(!socket.send([UInt8](repeating: 0, count: 70_000), to: socket.localEndpoint))
         #expect(!socket.send([1], to: Endpoint(address: Bits128(high: 0x2001_0DB8 << 32, low: 1), port: 9)))
-        #expect(socket.statistics.refusedCounts.values.reduce(0, +) == 2, "\(socket.statistics)")
-        #expect(socket.statistics.refusedCounts["Message too long"] == 1)
-        #expect(socket.statistics.sentCount == 0)
     }
 
     @Test func `nobody at the other end does not stop later datagrams`() throws {

@@ -21,8 +21,8 @@ import Wire
     @Test func `a result comes back as it was`() throws {
         let stored = try ResultCodec.encode(Self.result)
         #expect(try ResultCodec.decode(stored.body) == Self.result)
-        #expect(ResultCodec.node(of: stored.body) == Self.result.node)
-        #expect(ResultCodec.node(of: [0x32, 2, 0, 0]) == nil && ResultCodec.node(of: [0xFF]) == nil)
+        #expect(ResultCodec.origin(of: stored.body)?.node == Self.result.node)
+        #expect(ResultCodec.origin(of: [0x32, 2, 0, 0])?.node == nil && ResultCodec.origin(of: [0xFF])?.node == nil)
         var reused = Self.result
         reused.reused = JobKey(Bits128(high: 3, low: 4))
         #expect(try ResultCodec.decode(ResultCodec.encode(reused).body) == reused)

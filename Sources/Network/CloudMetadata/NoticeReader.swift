@@ -14,11 +14,6 @@ import FoundationEssentials
 package struct ReadingTime: Hashable, Sendable {
     package let instant: Instant
     package let wall: WallTime
-
-    package init(instant: Instant, wall: WallTime) {
-        self.instant = instant
-        self.wall = wall
-    }
 }
 
 /// The machine will be taken away.

@@ -13,18 +13,6 @@ package import struct ClusterModel.Endpoint
 internal import Glibc
 internal import Synchronization
 
-/// Counts since the socket was opened.
-package struct DatagramStatistics: Hashable, Sendable {
-    package var sentCount = 0
-    package var sentByteCount = 0
-    package var receivedCount = 0
-    package var receivedByteCount = 0
-    /// The number of datagrams that were larger than the receive buffer.
-    package var truncatedCount = 0
-    /// Datagrams that the kernel did not take, by reason in words ("Network is unreachable").
-    package var refusedCounts: [String: Int] = [:]
-}
-
 /// See the file's head.
 package final class DatagramSocket: Sendable {
     /// The address that it is bound to, with the port that the system chose.
@@ -44,7 +32,6 @@ package final class DatagramSocket: Sendable {
         var wakeDescriptor: CInt
         var userCount = 0
         var isClosing = false
-        var statistics = DatagramStatistics()
     }
 
     /// From linux/udp.h.
@@ -87,12 +74,10 @@ package final class DatagramSocket: Sendable {
 
     deinit { close() }
 
-    package var statistics: DatagramStatistics { state.withLock { $0.statistics } }
-
     // MARK: Send and receive
 
     /// Hands a datagram to the kernel. Never blocks.
-    /// - Returns: false when the kernel did not take it (buffer full, no route, a firewall); it is counted by reason.
+    /// - Returns: false when the kernel did not take it (buffer full, no route, a firewall).
     @discardableResult
     package func send(_ bytes: [UInt8], to endpoint: Endpoint) -> Bool {
         guard let descriptor = enter() else { return false }
@@ -106,14 +91,6 @@ package final class DatagramSocket: Sendable {
             }
             code = sent == nil ? EAFNOSUPPORT : sent == bytes.count ? 0 : errno
         } while code == EINTR
-        state.withLock { state in
-            if code == 0 {
-                state.statistics.sentCount += 1
-                state.statistics.sentByteCount += bytes.count
-            } else {
-                state.statistics.refusedCounts[systemText(code), default: 0] += 1
-            }
-        }
         return code == 0
     }
 
@@ -128,14 +105,7 @@ package final class DatagramSocket: Sendable {
             let received = Endpoint.read { address, length in
                 recvfrom(descriptor, buffer.baseAddress, buffer.count, Self.receiveFlags, address, length)
             }
-            if let received {
-                state.withLock { state in
-                    state.statistics.receivedCount += 1
-                    state.statistics.receivedByteCount += received.result
-                    if received.result > buffer.count { state.statistics.truncatedCount += 1 }
-                }
-                return (received.result, received.endpoint)
-            }
+            if let received { return (received.result, received.endpoint) }
             code = errno
             // An earlier datagram was answered by an ICMP error: it is reported once, in place of a datagram.
         } while code == EINTR || code == ECONNREFUSED || code == EHOSTUNREACH || code == ENETUNREACH

@@ -101,10 +101,9 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         let isStarted = OSThread.tryToStart("resolve") {
             answer.succeed(Self.resolveBlocking(host, port))
         }
-        guard isStarted else {
+        if !isStarted {
             answer.succeed(
                 .failure(TransportFailure(.system, "host \(host): no thread could be started to resolve it")))
-            return await Self.value(answer)
         }
         let timer = eventLoop.scheduleTask(in: TimeAmount(timeout)) {
             answer.succeed(

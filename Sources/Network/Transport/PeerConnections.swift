@@ -163,13 +163,10 @@ final class AcceptedConnectionHandler: ChannelInboundHandler {
     private var timeout: Scheduled<Void>?
     /// The addresses of a closed channel are not known any more.
     private var name: String?
-    private var isCounted: Bool
+    private var isCounted: Bool = true
 
     /// - Parameter registry: it has admitted the connection.
-    init(_ registry: ConnectionRegistry) {
-        self.registry = registry
-        isCounted = true
-    }
+    init(_ registry: ConnectionRegistry) { self.registry = registry }
 
     func handlerAdded(context: ChannelHandlerContext) {
         let loopBound = NIOLoopBound((self, context), eventLoop: context.eventLoop)

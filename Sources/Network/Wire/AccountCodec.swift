@@ -60,7 +60,4 @@ extension Ocr_V1_CompletenessStatus {
         default: .unknown(Completeness.Reason(rawValue: reason) ?? .inventoryStale)
         }
     }
-
-    /// Whether the node has said that its answer may lack jobs.
-    package var isIncomplete: Bool { value != nil && value != .complete }
 }

@@ -38,10 +38,7 @@ package struct ClusterKey: Hashable, Sendable, CustomStringConvertible {
     package var text: String { HexText.text(bytes) }
 
     /// The first 16 hexadecimal digits of the key's SHA-256: names it without telling it.
-    package var digest: String {
-        let hash = Array(SHA256.hash(data: bytes))
-        return String((Bits128(bytes: hash.prefix(16))?.hex ?? "").prefix(16))
-    }
+    package var digest: String { HexText.text(SHA256.hash(data: bytes).prefix(8)) }
 
     /// Never the secret: a key that is logged by accident shows its digest.
     package var description: String { "key \(digest)" }

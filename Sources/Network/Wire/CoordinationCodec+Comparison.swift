@@ -80,15 +80,12 @@ extension CoordinationCodec {
         _ numbers: [UInt32], _ layout: ShardLayout, seen: inout ShardSet
     ) throws(PacketError) -> [ShardIndex] {
         guard numbers.count <= layout.count else { throw .malformed("number of shards") }
-        var indices: [ShardIndex] = []
-        indices.reserveCapacity(numbers.count)
-        for number in numbers {
+        return try numbers.map { number throws(PacketError) in
             let index = try shard(number, layout)
             guard !seen.contains(index) else { throw .malformed("shard that is named twice") }
             seen.insert(index)
-            indices.append(index)
+            return index
         }
-        return indices
     }
 
     static func decode(
@@ -115,16 +112,12 @@ extension CoordinationCodec {
         var seen = ShardSet(layout: layout)
         let equal = try distinct(message.equal, layout, seen: &seen)
         let differing = try distinct(message.differing.map(\.shard), layout, seen: &seen)
-        var buckets: [ShardBuckets] = []
-        buckets.reserveCapacity(differing.count)
-        for (shard, message) in zip(differing, message.differing) {
+        let buckets: [ShardBuckets] = try zip(differing, message.differing).map { shard, message throws(PacketError) in
             guard message.counts.count == ShardLayout.bucketCount, message.sums.count == ShardLayout.bucketCount else {
                 throw .malformed("digests of buckets")
             }
-            buckets.append(
-                ShardBuckets(
-                    shard: shard,
-                    buckets: zip(message.counts, message.sums).map { RecordDigest(count: $0, sum: $1) }))
+            return ShardBuckets(
+                shard: shard, buckets: zip(message.counts, message.sums).map { RecordDigest(count: $0, sum: $1) })
         }
         return DigestComparison(number: message.number, equal: equal, differing: buckets)
     }
@@ -159,9 +152,8 @@ extension CoordinationCodec {
             throw .malformed("number of pauses")
         }
         var catalogue = Catalogue(batches: try decode(message.batches), watches: try decode(message.watches))
-        for entry in message.settings {
-            if let setting = try decode(entry) { catalogue.settings.append(setting) }
-        }
+        let settings: [ClusterSetting?] = try message.settings.map(decode)
+        catalogue.settings = settings.compactMap(\.self)
         catalogue.lineage = message.lineage
         for (lineage, pause) in zip(message.pauseLineages, message.pauses) {
             catalogue.pauses[lineage] = try decode(pause)

@@ -29,12 +29,9 @@ extension CoordinationCodec {
         guard message.batches.count <= Limits.catalogueChunkCount, message.digests.count == message.batches.count else {
             throw .malformed("list of inventories")
         }
-        var digests: [BatchDigest] = []
-        for (entry, digest) in zip(message.batches, message.digests) {
-            digests.append(
-                BatchDigest(batch: try batch(name: entry.batch, generation: entry.generation), digest: digest))
+        return try zip(message.batches, message.digests).map { entry, digest throws(PacketError) in
+            BatchDigest(batch: try batch(name: entry.batch, generation: entry.generation), digest: digest)
         }
-        return digests
     }
 
     static func decode(

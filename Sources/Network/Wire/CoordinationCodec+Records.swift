@@ -153,11 +153,7 @@ extension CoordinationCodec {
         guard let number = UInt8(exactly: message.outcome), let outcome = Outcome(rawValue: number) else {
             throw .malformed("outcome")
         }
-        var digest: Bits128?
-        if !message.resultDigest.isEmpty {
-            guard let bits = Bits128(bytes: message.resultDigest) else { throw .malformed("digest of a result") }
-            digest = bits
-        }
+        let digest: Bits128? = message.resultDigest.isEmpty ? nil : try bits(message.resultDigest, "digest of a result")
         guard let cohorts = CohortRange(packed: message.cohorts) else { throw .malformed("cohorts of a job") }
         var record = Record(
             key: key, specification: specification, epoch: try counter(message.epoch, "epoch"), outcome: outcome,
@@ -204,17 +200,12 @@ extension CoordinationCodec {
 
     static func decode(_ messages: [Ocr_V1_BatchMessage]) throws(PacketError) -> [Batch] {
         guard messages.count <= Limits.catalogueChunkCount else { throw .malformed("number of batches") }
-        var batches: [Batch] = []
-        batches.reserveCapacity(messages.count)
-        for message in messages { batches.append(try decode(message)) }
-        return batches
+        return try messages.map(decode)
     }
 
     static func decode(_ message: Ocr_V1_CopiesMessage) throws(PacketError) -> CopyBatch {
         guard message.copies.count <= Limits.replicationChunkCount else { throw .malformed("number of copies") }
-        var copies: [RecordCopy] = []
-        copies.reserveCapacity(message.copies.count)
-        for copy in message.copies { copies.append(try decode(copy)) }
+        let copies: [RecordCopy] = try message.copies.map(decode)
         return CopyBatch(batches: try decode(message.batches), copies: copies)
     }
 

@@ -29,13 +29,11 @@ extension CoordinationCodec {
 
     static func decode(_ messages: [Ocr_V1_WatchMessage]) throws(PacketError) -> [Watch] {
         guard messages.count <= Limits.watchChunkCount else { throw .malformed("number of watches") }
-        var watches: [Watch] = []
-        for message in messages { watches.append(try decode(message)) }
-        return watches
+        return try messages.map(decode)
     }
 
     private static func decode(_ message: Ocr_V1_WatchMessage) throws(PacketError) -> Watch {
-        guard let id = Bits128(bytes: message.id) else { throw .malformed("id of a watch") }
+        let id: Bits128 = try bits(message.id, "id of a watch")
         guard let state = UInt8(exactly: message.state).flatMap(Watch.State.init) else {
             throw .malformed("state of a watch")
         }

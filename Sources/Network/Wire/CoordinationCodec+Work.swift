@@ -38,22 +38,9 @@ extension CoordinationCodec {
         message.otherLanguageCount = UInt32(clamping: answer.otherLanguage)
         message.otherOriginCount = UInt32(clamping: answer.otherOrigin)
         message.copies = UInt32(clamping: answer.copies)
-        if let refusal = answer.refusal { message.refusal = cut(refusal, toByteCount: refusalByteCount) }
+        if let refusal = answer.refusal { message.refusal = refusal.prefix(byteCount: refusalByteCount) }
         message.marks = Data(answer.marks.bytes)
         return message
-    }
-
-    /// At a character's boundary.
-    private static func cut(_ text: String, toByteCount limit: Int) -> String {
-        guard text.utf8.count > limit else { return text }
-        var start = ""
-        var byteCount = 0
-        for character in text {
-            byteCount += character.utf8.count
-            if byteCount > limit { break }
-            start.append(character)
-        }
-        return start
     }
 
     static func encode(_ request: StealRequest) -> Ocr_V1_StealMessage {
@@ -132,20 +119,18 @@ extension CoordinationCodec {
     static func decode(_ message: Ocr_V1_AdmitMessage) throws(PacketError) -> AdmitRequest {
         guard message.entries.count <= Limits.submissionChunkCount else { throw .malformed("number of entries") }
         let batch = try decode(message.batch)
-        var entries: [Submission] = []
-        entries.reserveCapacity(message.entries.count)
-        for entry in message.entries {
+        let entries: [Submission] = try message.entries.map { entry throws(PacketError) in
             let (key, specification) = try job(entry.key, entry.specification)
             guard specification.batch == batch.id else { throw .malformed("entry of another batch") }
-            entries.append(
-                Submission(
-                    key: key, specification: specification, fileEpoch: try counter(entry.fileEpoch, "epoch"),
-                    isBeyondEnd: entry.isBeyondEnd,
-                    rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
-                    sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
-            entries[entries.count - 1].keepsOtherOrigin = entry.keepsOtherOrigin
-            entries[entries.count - 1].corrections = try corrections(entry.corrections)
-            entries[entries.count - 1].isCorrection = entry.isCorrection && entry.hasSunk && !entry.corrections.isEmpty
+            var submission = Submission(
+                key: key, specification: specification, fileEpoch: try counter(entry.fileEpoch, "epoch"),
+                isBeyondEnd: entry.isBeyondEnd,
+                rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
+                sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored)
+            submission.keepsOtherOrigin = entry.keepsOtherOrigin
+            submission.corrections = try corrections(entry.corrections)
+            submission.isCorrection = entry.isCorrection && entry.hasSunk && !entry.corrections.isEmpty
+            return submission
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }
@@ -174,22 +159,19 @@ extension CoordinationCodec {
         guard message.workers <= Limits.workerCount, message.idle <= Limits.workerCount else {
             throw .malformed("number of workers")
         }
-        var languages: [String] = []
-        for text in message.languages { languages.append(try language(text)) }
         return StealRequest(
             number: message.number, boot: Boot(message.boot),
             workMilliseconds: try boundedNumber(message.workMilliseconds, millisecondLimit, "time of work"),
-            workers: message.workers, idle: message.idle, languages: languages, lacked: message.lacked)
+            workers: message.workers, idle: message.idle, languages: try message.languages.map(language),
+            lacked: message.lacked)
     }
 
     static func decode(_ message: Ocr_V1_GrantMessage) throws(PacketError) -> StealGrant {
         guard message.jobs.count <= Limits.grantCount else { throw .malformed("number of granted jobs") }
-        var jobs: [GrantedJob] = []
-        jobs.reserveCapacity(message.jobs.count)
-        for job in message.jobs {
+        let jobs: [GrantedJob] = try message.jobs.map { job throws(PacketError) in
             let record = try decode(job.record)
             guard record.outcome == .pending else { throw .malformed("granted job that is not pending") }
-            jobs.append(GrantedJob(record: record, isSpeculative: job.isBackup))
+            return GrantedJob(record: record, isSpeculative: job.isBackup)
         }
         return StealGrant(
             number: message.number, jobs: jobs, batches: try decode(message.batches),
@@ -203,15 +185,11 @@ extension CoordinationCodec {
         guard message.epochs.count == keys.count, message.attempts.count == keys.count,
             message.running.count == keys.count
         else { throw .malformed("held jobs") }
-        var jobs: [HeldJob] = []
-        jobs.reserveCapacity(keys.count)
-        for index in keys.indices {
-            jobs.append(
-                HeldJob(
-                    key: keys[index], epoch: try counter(message.epochs[index], "epoch"),
-                    attempt: try counter(message.attempts[index], "attempt"), isRunning: message.running[index]))
+        return try keys.indices.map { index throws(PacketError) in
+            HeldJob(
+                key: keys[index], epoch: try counter(message.epochs[index], "epoch"),
+                attempt: try counter(message.attempts[index], "attempt"), isRunning: message.running[index])
         }
-        return jobs
     }
 
     static func decode(

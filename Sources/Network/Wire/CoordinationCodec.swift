@@ -128,25 +128,20 @@ package enum CoordinationCodec {
     /// Reads what `pack` wrote: at most `limit` keys.
     static func unpack(_ data: Data, limit: Int, _ part: String) throws(PacketError) -> [JobKey] {
         guard data.count % keyByteCount == 0, data.count / keyByteCount <= limit else { throw .malformed(part) }
-        var keys: [JobKey] = []
-        keys.reserveCapacity(data.count / keyByteCount)
-        var start = data.startIndex
-        while start < data.endIndex {
-            keys.append(try key(data[start..<(start + keyByteCount)]))
-            start += keyByteCount
+        return try stride(from: data.startIndex, to: data.endIndex, by: keyByteCount).map { start throws(PacketError) in
+            try key(data[start..<(start + keyByteCount)])
         }
-        return keys
     }
 
-    static func key(_ bytes: Data) throws(PacketError) -> JobKey {
-        guard let bits = Bits128(bytes: bytes) else { throw .malformed("key of a job") }
-        return JobKey(bits)
+    /// - Parameter part: what the error calls the field.
+    static func bits(_ bytes: Data, _ part: String) throws(PacketError) -> Bits128 {
+        guard let bits = Bits128(bytes: bytes) else { throw .malformed(part) }
+        return bits
     }
 
-    static func node(_ bytes: Data) throws(PacketError) -> NodeID {
-        guard let bits = Bits128(bytes: bytes) else { throw .malformed("node id") }
-        return NodeID(bits)
-    }
+    static func key(_ bytes: Data) throws(PacketError) -> JobKey { JobKey(try bits(bytes, "key of a job")) }
+
+    static func node(_ bytes: Data) throws(PacketError) -> NodeID { NodeID(try bits(bytes, "node id")) }
 
     static func optionalNode(_ bytes: Data) throws(PacketError) -> NodeID? { bytes.isEmpty ? nil : try node(bytes) }
 

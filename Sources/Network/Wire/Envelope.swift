@@ -25,13 +25,9 @@ struct EnvelopeHeader: Hashable, Sendable {
     var keyTag: UInt32
     var sender: EnvelopeSender
     var counter: UInt64
+}
 
-    init(keyTag: UInt32, sender: EnvelopeSender, counter: UInt64) {
-        self.keyTag = keyTag
-        self.sender = sender
-        self.counter = counter
-    }
-
+extension EnvelopeHeader {
     /// Reads the fields of a datagram that has at least `byteCount` bytes; its version is not checked.
     init(reading bytes: UnsafeRawBufferPointer) {
         precondition(bytes.count >= Self.byteCount, "the caller has checked the length")

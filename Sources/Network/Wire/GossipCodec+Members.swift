@@ -73,7 +73,7 @@ extension GossipCodec {
     // MARK: Decoding
 
     package static func decode(_ message: Ocr_V1_IdentityMessage) throws(PacketError) -> MemberIdentity {
-        MemberIdentity(id: try node(message.id), boot: Boot(message.boot), session: message.session)
+        MemberIdentity(id: try CoordinationCodec.node(message.id), boot: Boot(message.boot), session: message.session)
     }
 
     /// An address at which a node can be reached: not "every interface", with a port.
@@ -102,7 +102,9 @@ extension GossipCodec {
         if message.symptom != 0 {
             health.symptom = MemberSymptom(rawValue: UInt8(clamping: message.symptom)) ?? .unknown
         }
-        for id in message.silentPeers.prefix(MemberHealth.namedPeerLimit) { health.silentPeers.append(try node(id)) }
+        for id in message.silentPeers.prefix(MemberHealth.namedPeerLimit) {
+            health.silentPeers.append(try CoordinationCodec.node(id))
+        }
         return health
     }
 
@@ -119,7 +121,7 @@ extension GossipCodec {
         guard message.statusAgeSeconds == 0 || !status.isPresent else { throw .malformed("age of a status") }
         let update = MemberUpdate(
             identity: try decode(message.identity), incarnation: message.incarnation, status: status,
-            accuser: try optionalNode(message.accuser),
+            accuser: try CoordinationCodec.optionalNode(message.accuser),
             facts: message.hasFacts ? try decode(message.facts) : nil, statusAgeSeconds: message.statusAgeSeconds)
         guard update.isConsistent else { throw .malformed("update that contradicts itself") }
         return update
@@ -130,7 +132,7 @@ extension GossipCodec {
             throw .malformed("number of workers")
         }
         return LoadRecord(
-            node: try node(message.node), boot: Boot(message.boot), version: message.version,
+            node: try CoordinationCodec.node(message.node), boot: Boot(message.boot), version: message.version,
             ageMilliseconds: message.ageMilliseconds,
             metrics: LoadMetrics(
                 workers: message.workers, busy: message.busy, backlog: message.backlog,
@@ -138,30 +140,6 @@ extension GossipCodec {
                 isAccepting: !message.isRefusing, isDraining: message.isDraining,
                 drainDeadlineSeconds: message.hasDrainDeadlineSeconds ? message.drainDeadlineSeconds : nil,
                 costPerHour: message.costPerHour, costSoFar: message.costSoFar))
-    }
-
-    static func updates(_ messages: [Ocr_V1_UpdateMessage]) throws(PacketError) -> [MemberUpdate] {
-        var updates: [MemberUpdate] = []
-        updates.reserveCapacity(messages.count)
-        for message in messages { updates.append(try decode(message)) }
-        return updates
-    }
-
-    static func loads(_ messages: [Ocr_V1_LoadMessage]) throws(PacketError) -> [LoadRecord] {
-        var loads: [LoadRecord] = []
-        loads.reserveCapacity(messages.count)
-        for message in messages { loads.append(try decode(message)) }
-        return loads
-    }
-
-    static func node(_ bytes: Data) throws(PacketError) -> NodeID {
-        guard let bits = Bits128(bytes: bytes) else { throw .malformed("node id") }
-        return NodeID(bits)
-    }
-
-    /// Nil for no bytes.
-    static func optionalNode(_ bytes: Data) throws(PacketError) -> NodeID? {
-        bytes.isEmpty ? nil : try node(bytes)
     }
 
     static func label(_ text: String, _ part: String) throws(PacketError) -> String {

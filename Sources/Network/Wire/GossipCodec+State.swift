@@ -110,13 +110,13 @@ extension GossipCodec {
         guard message.loads.count <= Limits.exchangedLoadCount else { throw .malformed("number of loads") }
         guard message.hasMembers_p || message.members.isEmpty else { throw .malformed("members that are not meant") }
         let sender = try decode(message.sender)
-        let members = try updates(message.members)
+        let members: [MemberUpdate] = try message.members.map(decode)
         guard sender.facts != nil, members.allSatisfy({ $0.facts != nil }) else {
             throw .malformed("member without facts")
         }
         return StateExchange(
             cluster: try decode(message.cluster), sender: sender, digest: message.digest,
-            members: message.hasMembers_p ? members : nil, loads: try loads(message.loads))
+            members: message.hasMembers_p ? members : nil, loads: try message.loads.map(decode))
     }
 
     private static func decode(_ message: Ocr_V1_RefusalMessage) throws(PacketError) -> ExchangeRefusal {

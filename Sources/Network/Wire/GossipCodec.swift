@@ -48,19 +48,10 @@ package enum GossipCodec {
     package static func packet(
         _ bytes: [UInt8], id: NodeID, session: UInt64, cluster: ClusterIdentity
     ) throws(PacketError) -> GossipPacket {
-        let message: Ocr_V1_PacketMessage
-        do {
-            message = try Ocr_V1_PacketMessage(serializedBytes: bytes, options: decodingOptions)
-        } catch {
+        guard let message = try? Ocr_V1_PacketMessage(serializedBytes: bytes, options: decodingOptions) else {
             throw .malformed("no packet")
         }
         return try packet(message, id: id, session: session, cluster: cluster)
-    }
-
-    static func packet(
-        _ bytes: [UInt8], from sender: EnvelopeSender, cluster: ClusterIdentity
-    ) throws(PacketError) -> GossipPacket {
-        try packet(bytes, id: sender.id, session: sender.session, cluster: cluster)
     }
 
     static func packet(
@@ -73,7 +64,7 @@ package enum GossipCodec {
         guard message.loads.count <= Limits.packetLoadCount else { throw .malformed("number of loads") }
         return GossipPacket(
             sender: MemberIdentity(id: id, boot: Boot(message.boot), session: session), kind: try kind(message.kind),
-            updates: try updates(message.updates), loads: try loads(message.loads))
+            updates: try message.updates.map(decode), loads: try message.loads.map(decode))
     }
 
     private static func kind(_ kind: GossipPacket.Kind) -> Ocr_V1_PacketMessage.OneOf_Kind {
@@ -108,12 +99,14 @@ package enum GossipCodec {
 
     private static func kind(_ kind: Ocr_V1_PacketMessage.OneOf_Kind?) throws(PacketError) -> GossipPacket.Kind {
         switch kind {
-        case .ping(let message): .ping(sequence: message.sequence, target: try optionalNode(message.target))
+        case .ping(let message):
+            .ping(sequence: message.sequence, target: try CoordinationCodec.optionalNode(message.target))
         case .ack(let message): .ack(sequence: message.sequence)
         case .nack(let message): .nack(sequence: message.sequence)
         case .pingRequest(let message):
             .pingRequest(
-                sequence: message.sequence, target: try node(message.target), endpoint: try decode(message.endpoint))
+                sequence: message.sequence, target: try CoordinationCodec.node(message.target),
+                endpoint: try decode(message.endpoint))
         case .gossip: .gossip
         case .claim(let message): .claim(uptimeMilliseconds: message.uptimeMilliseconds, session: message.session)
         case nil: throw .malformed("kind of packet")

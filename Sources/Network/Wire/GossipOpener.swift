@@ -32,13 +32,9 @@ package struct GossipOpener: Sendable {
     private var heardCount: UInt64 = 0
     private let sessionLimit: Int
 
-    package init(keyring: Keyring, cluster: ClusterIdentity) {
-        self.init(keyring: keyring, cluster: cluster, sessionLimit: Limits.memberCount)
-    }
-
     /// - Parameter sessionLimit: sessions that are remembered, at least 1; when one more comes, the one that was silent
     ///   for longest is forgotten, and its datagrams could be replayed.
-    package init(keyring: Keyring, cluster: ClusterIdentity, sessionLimit: Int) {
+    package init(keyring: Keyring, cluster: ClusterIdentity, sessionLimit: Int = Limits.memberCount) {
         precondition(sessionLimit > 0, "a limit of no sessions")
         self.cluster = cluster
         self.sessionLimit = sessionLimit
@@ -74,7 +70,8 @@ package struct GossipOpener: Sendable {
         let content = try authenticate(bytes, header)
         guard takeCounter(header) else { throw .replay }
         do throws(PacketError) {
-            return try GossipCodec.packet(content, from: header.sender, cluster: cluster)
+            return try GossipCodec.packet(
+                content, id: header.sender.id, session: header.sender.session, cluster: cluster)
         } catch {
             throw DroppedDatagram(error)
         }

@@ -53,14 +53,18 @@ extension Failure {
 extension Ocr_V1_ExportRow {
     /// The row of a job that was looked up.
     package init(_ detail: Ocr_V1_JobDetail) {
+        self.init(detail.line)
+        if detail.hasResult { result = detail.result }
+        if detail.hasNode { node = detail.node }
+    }
+
+    /// A row without a result.
+    package init(_ line: Ocr_V1_JobLine) {
         self.init()
-        let line: Ocr_V1_JobLine = detail.line
         (job, source, batch, outcome) = (line.job, line.source, line.batch, line.outcome)
         (language, attempts, epoch) = (line.language, line.attempts, line.epoch)
         if line.hasFirstPage { (firstPage, lastPage) = (line.firstPage, line.lastPage) }
         if line.hasVersion { version = line.version }
         if line.hasFailure { failure = line.failure }
-        if detail.hasResult { result = detail.result }
-        if detail.hasNode { node = detail.node }
     }
 }

@@ -11,8 +11,6 @@ struct ReplayWindow: Hashable, Sendable {
     private var highest: UInt64?
     private var ring = SIMD4<UInt64>()
 
-    init() {}
-
     /// Whether the counter is new; it is not afterwards.
     mutating func take(_ counter: UInt64) -> Bool {
         guard let highest else {

@@ -110,16 +110,12 @@ package enum ResultCodec {
         guard whole == nil || message.outputs.isEmpty && message.pages.allSatisfy({ $0.text.isEmpty }) else {
             throw ResultCodecError("a remainder with texts or outputs")
         }
-        var pages: [PageResult] = []
-        pages.reserveCapacity(message.pages.count)
-        for page in message.pages { pages.append(try decode(page)) }
+        let pages: [PageResult] = try message.pages.map(decode)
         var outputs: [OutputBody] = []
         if withOutputs {
             // In order and each once, before any is unpacked.
-            var kinds: [Profile.Output] = []
-            for output in message.outputs.prefix(Profile.Output.allCases.count) {
-                kinds.append(try OutputCodec.kind(of: output))
-            }
+            let kinds: [Profile.Output] = try message.outputs.prefix(Profile.Output.allCases.count).map(
+                OutputCodec.kind)
             guard kinds.count == message.outputs.count, OutputCodec.isOrdered(kinds) else {
                 throw ResultCodecError("outputs that are duplicated or out of order")
             }
@@ -137,9 +133,6 @@ package enum ResultCodec {
             reused: reused.map(JobKey.init), outputs: outputs, wholeDigest: whole,
             candidates: message.candidates.isEmpty ? nil : message.candidates)
     }
-
-    /// The node that recognised a stored body, without decoding its texts; nil for bytes that name none.
-    package static func node(of body: [UInt8]) -> NodeID? { origin(of: body)?.node }
 
     /// The same, with the name that a backup has recorded for the node.
     package static func origin(of body: [UInt8]) -> (node: NodeID, name: String?)? {

@@ -131,7 +131,6 @@ package enum SampleCodec {
     }
 
     private static func digest(_ bytes: Data) throws(PacketError) -> Bits128 {
-        guard let bits = Bits128(bytes: bytes) else { throw .malformed("digest of a result") }
-        return bits
+        try CoordinationCodec.bits(bytes, "digest of a result")
     }
 }

@@ -8,11 +8,6 @@ package struct FoundRegion: Hashable, Sendable {
     package let name: String
     /// For people: "AWS_REGION".
     package let source: String
-
-    package init(name: String, source: String) {
-        self.name = name
-        self.source = source
-    }
 }
 
 package enum RegionSearch {

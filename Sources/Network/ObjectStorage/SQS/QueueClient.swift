@@ -14,11 +14,6 @@ package struct QueueMessage: Hashable, Sendable {
     /// Names this delivery of the message.
     package let receipt: String
     package let body: [UInt8]
-
-    package init(receipt: String, body: [UInt8]) {
-        self.receipt = receipt
-        self.body = body
-    }
 }
 
 package struct QueueClient: Sendable {
