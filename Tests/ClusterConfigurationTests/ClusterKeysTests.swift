@@ -42,12 +42,12 @@ import Testing
     }
 
     @Test func `every key of membership sets a parameter of its own`() throws {
-        let lines = NodeConfiguration.keys.filter { $0.table == "membership" }.map { key in
+        let lines = ConfigurationKey.all.filter { $0.table == "membership" }.map { key in
             switch key.name {
             case "probe_interval": "probe_interval = \"2s\""
             case "probe_timeout": "probe_timeout = \"700ms\""
             case "suspicion_min_factor", "suspicion_max_factor": "\(key.name) = 7.5"
-            case let name where key.defaultText.hasPrefix("\""):
+            case let name where key.text(of: NodeConfiguration()).hasPrefix("\""):
                 "\(name) = \"" + (name == "gossip_interval" ? "300ms" : name == "forget_after" ? "2h" : "9s") + "\""
             case let name: "\(name) = 7"
             }

@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test func `documents every key with its default, in order, and no other key`() throws {
-        let expected = NodeConfiguration.keys.map { "\($0.qualifiedName) = \($0.defaultText)" }
+        let expected = ConfigurationKey.all.map { "\($0.qualifiedName) = \($0.text(of: NodeConfiguration()))" }
         #expect(try Self.documentedKeys() == expected)
         #expect(Set(expected).count == expected.count)
     }
@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func `every key has one line of documentation`() {
-        for key in NodeConfiguration.keys {
+        for key in ConfigurationKey.all {
             #expect(!key.documentation.isEmpty && !key.documentation.contains("\n"), "\(key.qualifiedName)")
         }
     }

@@ -27,14 +27,18 @@ package struct ConfigurationKey: Sendable {
         case texts(Property<[String]>, Text, atMost: Int)
         /// A table of any values, each kept as JSON.
         case fields(Property<[String: String]>, atMost: Int)
-        case preset(Property<NodeConfiguration.Reader.Preset>)
-        case answerFormat(Property<NodeConfiguration.Reader.AnswerFormat>)
-        case sandbox(Property<NodeConfiguration.Worker.Sandbox>)
-        case reuse(Property<NodeConfiguration.Work.Reuse>)
-        case engine(Property<NodeConfiguration.Recognition.Engine>)
-        case level(Property<NodeConfiguration.Log.Level>)
-        case logFormat(Property<NodeConfiguration.Log.Format>)
-        case provider(Property<NodeConfiguration.CloudService.Provider>)
+        /// One of a few names; see `oneOf`. `set` returns false for any other text.
+        case choice(
+            [String], text: @Sendable (NodeConfiguration) -> String,
+            set: @Sendable (inout NodeConfiguration, String) -> Bool)
+
+        /// The cases of an enumeration, by their raw values.
+        static func oneOf<Choice: CaseIterable & RawRepresentable<String> & Sendable>(_ path: Property<Choice>) -> Kind
+        {
+            .choice(
+                Choice.allCases.map(\.rawValue), text: { $0[keyPath: path].rawValue },
+                set: { configuration, text in Choice(rawValue: text).map { configuration[keyPath: path] = $0 } != nil })
+        }
     }
 
     /// What a text may be.
@@ -75,9 +79,6 @@ package struct ConfigurationKey: Sendable {
 
     static func qualifiedName(table: String?, _ name: String) -> String { table.map { "[\($0)] \(name)" } ?? name }
 
-    /// The default as it is written in the file: `100_000_000`, `"180s"`.
-    package var defaultText: String { text(of: NodeConfiguration()) }
-
     /// The value in a configuration, as it would be written in the file.
     package func text(of configuration: NodeConfiguration) -> String {
         switch kind {
@@ -94,14 +95,7 @@ package struct ConfigurationKey: Sendable {
             "[" + configuration[keyPath: path].map { "\"\($0)\"" }.joined(separator: ", ") + "]"
         case .fields(let path, _):
             "{" + configuration[keyPath: path].map { "\($0) = \($1)" }.sorted().joined(separator: ", ") + "}"
-        case .preset(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .answerFormat(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .reuse(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .engine(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .sandbox(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .level(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .logFormat(let path): "\"\(configuration[keyPath: path].rawValue)\""
-        case .provider(let path): "\"\(configuration[keyPath: path].rawValue)\""
+        case .choice(_, let text, _): "\"\(text(configuration))\""
         }
     }
 
@@ -130,13 +124,9 @@ package struct ConfigurationKey: Sendable {
     }
 }
 
-extension NodeConfiguration {
-    /// The keys in the order of cluster.conf.example.
-    package static var keys: [ConfigurationKey] { ConfigurationKey.all }
-}
-
 extension ConfigurationKey {
-    static let all: [ConfigurationKey] =
+    /// The keys in the order of cluster.conf.example.
+    package static let all: [ConfigurationKey] =
         [
             ConfigurationKey(
                 nil, "data_dir", .text(\.dataDirectory, .path(mayBeEmpty: false)),
@@ -185,7 +175,7 @@ extension ConfigurationKey {
                 .duration(\.work.sourcePatience, .seconds(3_600) ... .seconds(366 * 86_400)),
                 "how long a source may be unreachable before its jobs fail"),
             ConfigurationKey(
-                "work", "reuse", .reuse(\.work.reuse), "whether identical images are deduplicated"),
+                "work", "reuse", .oneOf(\.work.reuse), "whether identical images are deduplicated"),
             ConfigurationKey(
                 "work", "exit_when_idle", .duration(\.work.exitWhenIdle, .seconds(0) ... .seconds(30 * 86_400)),
                 "time for which all work must be complete before the node exits; 0s is never"),
@@ -213,7 +203,7 @@ extension ConfigurationKey {
                 "CPU time per page after which the worker is killed"),
 
             ConfigurationKey(
-                "worker", "sandbox", .sandbox(\.worker.sandbox),
+                "worker", "sandbox", .oneOf(\.worker.sandbox),
                 "whether workers are sandboxed from files, network and processes"),
             ConfigurationKey(
                 "worker", "memory", .byteCount(\.worker.memoryByteCount, (256 << 20)...(1 << 40)),
@@ -249,14 +239,14 @@ extension ConfigurationKey {
                 "ocr", "model_dir", .text(\.ocr.modelDirectory, .path(mayBeEmpty: true)),
                 "directory of the models that `node models install` adds"),
             ConfigurationKey(
-                "ocr", "engine", .engine(\.ocr.engine),
+                "ocr", "engine", .oneOf(\.ocr.engine),
                 "whether optimised routines replace Tesseract's own"),
             ConfigurationKey(
                 "ocr", "language", .text(\.ocr.namedLanguage, .language(mayBeEmpty: true)),
                 "default language of submitted jobs"),
         ] + Profile.options.map { ConfigurationKey("ocr", $0.name, .option($0), $0.help) } + [
-            ConfigurationKey("log", "level", .level(\.log.level), "minimum log level"),
-            ConfigurationKey("log", "format", .logFormat(\.log.format), "format of log lines"),
+            ConfigurationKey("log", "level", .oneOf(\.log.level), "minimum log level"),
+            ConfigurationKey("log", "format", .oneOf(\.log.format), "format of log lines"),
             ConfigurationKey(
                 "log", "file", .text(\.log.file, .path(mayBeEmpty: true)), "file that the log is appended to"),
 
@@ -266,7 +256,7 @@ extension ConfigurationKey {
                 "listen", "advertise", .text(\.listen.advertise, .address), "address advertised to other nodes"),
 
             ConfigurationKey(
-                "cloud", "provider", .provider(\.cloud.provider),
+                "cloud", "provider", .oneOf(\.cloud.provider),
                 "cloud provider to poll for interruption notices; auto detects it from the firmware"),
             ConfigurationKey(
                 "cloud", "metadata_endpoint", .text(\.cloud.metadataEndpoint, .origin),

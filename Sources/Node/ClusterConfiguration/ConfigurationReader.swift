@@ -90,14 +90,11 @@ struct ConfigurationReader {
         case .text(let property, let text):
             configuration[keyPath: property] = try converted(value, key, text.expected) { text.accepts($0) ? $0 : nil }
         case .fields(let property, let limit): configuration[keyPath: property] = try fields(value, key, atMost: limit)
-        case .preset(let property): try choose(property, value, key)
-        case .answerFormat(let property): try choose(property, value, key)
-        case .reuse(let property): try choose(property, value, key)
-        case .engine(let property): try choose(property, value, key)
-        case .sandbox(let property): try choose(property, value, key)
-        case .level(let property): try choose(property, value, key)
-        case .logFormat(let property): try choose(property, value, key)
-        case .provider(let property): try choose(property, value, key)
+        case .choice(let names, _, let set):
+            configuration = try converted(value, key, Self.alternatives(names)) { text in
+                var changed: NodeConfiguration = configuration
+                return set(&changed, text) ? changed : nil
+            }
         }
     }
 
@@ -118,14 +115,6 @@ struct ConfigurationReader {
         }
         configuration.ocr.profile =
             (try? configuration.ocr.profile.applying([option.name: text])) ?? configuration.ocr.profile
-    }
-
-    /// Sets a property whose values are a few names.
-    private mutating func choose<Choice: CaseIterable & RawRepresentable<String>>(
-        _ property: ConfigurationKey.Property<Choice>, _ value: TOMLValue, _ key: ConfigurationKey
-    ) throws(ConfigurationError) {
-        let expected = Self.alternatives(Choice.allCases.map(\.rawValue))
-        configuration[keyPath: property] = try converted(value, key, expected) { Choice(rawValue: $0) }
     }
 
     private static func alternatives(_ names: [String]) -> String {

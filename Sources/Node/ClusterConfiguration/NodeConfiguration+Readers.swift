@@ -110,7 +110,7 @@ extension ConfigurationKey {
                 table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true)),
                 "file containing the endpoint's API key"),
             ConfigurationKey(
-                table, "preset", .preset(\.draftReader.preset), "the model or service whose settings are the defaults"),
+                table, "preset", .oneOf(\.draftReader.preset), "the model or service whose settings are the defaults"),
             ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words), "prompt sent to the model"),
             ConfigurationKey(
                 table, "answer_tokens", .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000),
@@ -119,7 +119,7 @@ extension ConfigurationKey {
                 table, "image_side", .integerOrZero(\.draftReader.imageSidePixels, 256...32_767),
                 "longer side of the page image in pixels"),
             ConfigurationKey(
-                table, "answer_format", .answerFormat(\.draftReader.answerFormat), "markup of the model's answers"),
+                table, "answer_format", .oneOf(\.draftReader.answerFormat), "markup of the model's answers"),
             ConfigurationKey(
                 table, "request", .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount),
                 "fields added to each request"),
@@ -152,7 +152,7 @@ extension ConfigurationKey {
                 table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40)),
                 "memory limit per process of the program"),
             ConfigurationKey(
-                table, "sandbox", .sandbox(\.draftReader.sandbox),
+                table, "sandbox", .oneOf(\.draftReader.sandbox),
                 "whether the program is sandboxed from the network, writing and other processes"),
             ConfigurationKey(
                 table, "readable", .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64),
