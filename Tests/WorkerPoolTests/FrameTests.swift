@@ -3,7 +3,8 @@
 import ClusterModel
 import TestHarness
 import Testing
-import WorkerPool
+
+@testable import WorkerPool
 
 @Suite(.computes) struct FrameTests {
     static let frames: [Frame] = [

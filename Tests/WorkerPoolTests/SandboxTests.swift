@@ -6,7 +6,8 @@ import ClusterModel
 import Foundation
 import TestHarness
 import Testing
-import WorkerPool
+
+@testable import WorkerPool
 
 @Suite(.serialized, .waits) struct SandboxTests {
     static let attempts = ["readetc", "write", "socket", "fork", "kill", "memory"]

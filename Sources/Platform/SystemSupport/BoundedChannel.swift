@@ -66,8 +66,7 @@ package final class BoundedChannel<Element: Sendable>: Sendable {
     package func finish(_ end: Result<Void, any Error>) {
         let taker = state.withLock { state in
             if state.end == nil { state.end = end }
-            defer { state.taker = nil }
-            return state.taker
+            return state.taker.take()
         }
         taker?.resume()
     }
@@ -103,8 +102,7 @@ package final class BoundedChannel<Element: Sendable>: Sendable {
         let maker = state.withLock { state in
             state.isClosed = true
             state.values = []
-            defer { state.maker = nil }
-            return state.maker
+            return state.maker.take()
         }
         maker?.resume()
     }

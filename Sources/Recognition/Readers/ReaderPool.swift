@@ -11,9 +11,7 @@
 //
 // Invariant: every page is answered exactly once.
 
-import CWorkerSandbox
 internal import ClusterModel
-import Glibc
 internal import SystemSupport
 import WorkerPool
 
@@ -27,18 +25,15 @@ final class ReaderPool: @unchecked Sendable {
     private final class ReadRequest: @unchecked Sendable {
         let page: ReaderPage
         let answer: CheckedContinuation<Outcome, Never>
-        /// Readable when it is cancelled.
-        let wake: CInt
+        /// Raised when it is cancelled.
+        let wake = WakeSignal()
         /// Guarded by the pool's lock.
         var isCancelled = false
 
         init(_ page: ReaderPage, _ answer: CheckedContinuation<Outcome, Never>) {
             self.page = page
             self.answer = answer
-            wake = worker_wake_descriptor()
         }
-
-        deinit { if wake >= 0 { close(wake) } }
     }
 
     /// Loading models takes longer than any page.
@@ -134,8 +129,7 @@ final class ReaderPool: @unchecked Sendable {
     /// Inside the lock.
     private static func cancel(_ readRequest: ReadRequest) {
         readRequest.isCancelled = true
-        var one: UInt64 = 1
-        _ = write(readRequest.wake, &one, 8)
+        readRequest.wake.raise()
     }
 
     // MARK: A process's thread

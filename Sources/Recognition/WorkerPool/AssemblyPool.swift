@@ -45,12 +45,7 @@ package final class AssemblyPool: Sendable {
     }
 
     /// Ends the idle workers. Blocks.
-    package func trim() {
-        _ = idle.withLock { idle in
-            defer { idle = [] }
-            return idle
-        }
-    }
+    package func trim() { _ = idle.withLock { exchange(&$0, with: []) } }
 
     private func start() throws(Failure) -> Held {
         final class Start: Sendable {

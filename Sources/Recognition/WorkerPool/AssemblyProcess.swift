@@ -23,11 +23,11 @@ package final class AssemblyProcess {
         let hello = WorkerHello(
             slot: 0, parentPID: getpid(), tessdata: "", niceness: 0, memoryLimitBytes: pool.memoryLimitBytes,
             softDeadlineMs: 0, cpuLimitSeconds: 0, limits: pool.limits, sandbox: pool.sandbox)
-        worker = try WorkerChild.spawn(configuration, hello: hello).get()
+        worker = try WorkerChild(configuration, hello: hello)
         guard case .ready = try next() else { throw Failure(.workerProtocol, "the worker for the PDF did not start") }
     }
 
-    deinit { if !isBuried { _ = worker.bury() } }
+    deinit { if !isBuried { _ = worker.child.bury() } }
 
     /// Whether an idle worker is still there.
     var isAlive: Bool {
@@ -65,7 +65,7 @@ package final class AssemblyProcess {
         case .timeout, .woken: throw Failure(.timeout, "the worker for the PDF has stalled")
         case .ended:
             isBuried = true
-            throw worker.bury(timeout: .seconds(2)).failure(insideFrame: false)
+            throw worker.child.bury(timeout: .seconds(2)).failure(insideFrame: false)
         }
     }
 }

@@ -17,17 +17,12 @@ package final class OpenedSource: Sendable {
     let hasChanged: Bool
     let existingOCR: ExistingOCR?
 
-    /// Takes over `descriptor`: a regular file or memory file opened for reading. Its offset is neither used nor moved.
-    package init(descriptor: CInt) {
-        self.descriptor = descriptor
-        owner = nil
-        answer = nil
-        (hasChanged, existingOCR) = (false, nil)
-    }
-
-    /// Lends a descriptor that `owner` keeps open as long as it lives.
+    /// - Parameters:
+    ///   - descriptor: a regular file or memory file opened for reading. Its offset is neither used nor moved.
+    ///   - owner: keeps the descriptor open as long as it lives; nil takes it over.
     package init(
-        descriptor: CInt, of owner: any AnyObject & Sendable, hasChanged: Bool = false, existingOCR: ExistingOCR? = nil
+        descriptor: CInt, of owner: (any AnyObject & Sendable)? = nil, hasChanged: Bool = false,
+        existingOCR: ExistingOCR? = nil
     ) {
         (self.hasChanged, self.existingOCR) = (hasChanged, existingOCR)
         self.descriptor = descriptor
@@ -52,8 +47,38 @@ enum Descriptor {
         (try? FileDescriptor(rawValue: socket).write(all: bytes)) != nil
     }
 
+    /// Waits until some descriptors are readable, and returns those; none after the time, or a signal. Negative ones
+    /// are ignored.
+    ///
+    /// - Parameter nanoseconds: nil waits for ever.
+    static func readable(_ descriptors: [CInt], within nanoseconds: Int64?) -> [CInt] {
+        var waits: [pollfd] = descriptors.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+        poll(&waits, nfds_t(waits.count), nanoseconds.map { $0 > 0 ? CInt(clamping: $0 / 1_000_000 + 1) : 0 } ?? -1)
+        return waits.filter { $0.revents != 0 }.map(\.fd)
+    }
+
     /// The text of an errno.
     static func message(_ number: CInt) -> String { Errno(rawValue: number).description }
+}
+
+/// Ends the wait of a thread that polls `descriptor`.
+package final class WakeSignal: Sendable {
+    /// Readable from `raise` until `clear`; negative if none was left.
+    package let descriptor: CInt = worker_wake_descriptor()
+
+    package init() {}
+
+    deinit { if descriptor >= 0 { close(descriptor) } }
+
+    package func raise() {
+        var one: UInt64 = 1
+        _ = write(descriptor, &one, 8)
+    }
+
+    package func clear() {
+        var count: UInt64 = 0
+        _ = read(descriptor, &count, 8)
+    }
 }
 
 /// Monotonic time in nanoseconds; never set back, counts while the process is stopped.

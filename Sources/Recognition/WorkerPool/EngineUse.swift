@@ -3,7 +3,7 @@
 import Synchronization
 
 /// What a worker found out about the fast functions.
-package enum EngineReport: Hashable, Sendable {
+package enum EngineReport: Codable, Hashable, Sendable {
     /// They are in use. `networks` names the instructions that networks are computed with, nil where the library computes them.
     case fast(networks: String?)
     /// The library's own are, for this reason.

@@ -1,8 +1,8 @@
 // What a worker wrote to standard error: little of it is kept, and one line of that is shown.
 
 /// The first and the last bytes of a stream. The first, because a runtime says why it ends before it prints the stack.
-package struct ErrorTail {
-    package static let byteCount = 2_048
+struct ErrorTail {
+    static let byteCount = 2_048
     private static let headByteCount = 512
     private static let wordsCount = 300
 
@@ -10,9 +10,7 @@ package struct ErrorTail {
     private var tail: [UInt8] = []
     private var isCut = false
 
-    package init() {}
-
-    package mutating func append(_ piece: UnsafeRawBufferPointer) {
+    mutating func append(_ piece: UnsafeRawBufferPointer) {
         let taken = min(Self.headByteCount - head.count, piece.count)
         head.append(contentsOf: piece[..<taken])
         tail.append(contentsOf: piece[taken...])
@@ -23,7 +21,7 @@ package struct ErrorTail {
     }
 
     /// The last line that is not part of a stack trace, printable and short.
-    package var lastWords: String {
+    var lastWords: String {
         let lines = isCut ? Self.lines(head) + Self.lines(tail).dropFirst() : Self.lines(head + tail)
         let line = lines.last { !$0.allSatisfy(\.isWhitespace) && !Self.isStackTrace($0) } ?? ""
         let printable = line.unicodeScalars.suffix(Self.wordsCount).filter { $0.value >= 0x20 && $0.value != 0x7F }

@@ -1,8 +1,10 @@
 // Frames as bytes: payload length (4 bytes), kind (1 byte), payload; integers little-endian, strings and lists with a
-// 4-byte count before them. Both ends are one binary, so there is no evolution; yet a worker that decodes hostile images
-// may send anything: every length is bounded before it is believed, and nothing here traps.
+// 4-byte count before them. The two messages of the handshake, which precedes every image, are JSON. Both ends are one
+// binary, so there is no evolution; yet a worker that decodes hostile images may send anything: every length is bounded
+// before it is believed, and nothing here traps.
 
 import ClusterModel
+import FoundationEssentials
 
 /// Why bytes are not a frame.
 package enum FrameError: Error, Hashable, Sendable {
@@ -74,9 +76,9 @@ extension Frame {
         var writer = ByteWriter()
         writer.bytes = [0, 0, 0, 0, kind.rawValue]
         switch self {
-        case .hello(let hello): hello.write(to: &writer)
+        case .hello(let hello): writer.bytes += (try? JSONEncoder().encode(hello)) ?? Data()
         case .job(let request): request.write(to: &writer)
-        case .ready(let ready): ready.write(to: &writer)
+        case .ready(let ready): writer.bytes += (try? JSONEncoder().encode(ready)) ?? Data()
         case .page(let page): writer.integer(page)
         case .pageCount(let count): writer.integer(count)
         case .languages(let names):
@@ -116,9 +118,9 @@ extension Frame {
         var reader = ByteReader(payload)
         let frame: Frame? =
             switch kind {
-            case .hello: WorkerHello(from: &reader).map(Frame.hello)
+            case .hello: (try? JSONDecoder().decode(WorkerHello.self, from: Data(reader.rest()))).map(Frame.hello)
             case .job: WorkerRequest(from: &reader).map(Frame.job)
-            case .ready: WorkerReady(from: &reader).map(Frame.ready)
+            case .ready: (try? JSONDecoder().decode(WorkerReady.self, from: Data(reader.rest()))).map(Frame.ready)
             case .page: reader.integer(UInt32.self).map(Frame.page)
             case .pageCount: reader.integer(UInt32.self).map(Frame.pageCount)
             case .languages: languages(from: &reader)

@@ -4,7 +4,7 @@ import Glibc
 import SystemSupport
 
 /// Whether workers enter the sandbox (docs/operating/security.md#the-sandbox).
-package enum SandboxPolicy: UInt8, Hashable, Sendable {
+package enum SandboxPolicy: UInt8, Codable, Hashable, Sendable {
     /// No resource limits are lost, but a worker may do what the node's user may do. To be said loudly.
     case off = 0
     /// No capabilities, no_new_privs, Landlock and seccomp, as far as the kernel has them.
@@ -25,29 +25,16 @@ package enum SandboxFonts {
 }
 
 /// What is in force in one worker, as it reports itself once it is ready.
-package struct SandboxReport: Hashable, Sendable {
+package struct SandboxReport: Codable, Hashable, Sendable {
     package var policy: SandboxPolicy
     /// ABI of Landlock, 0 where it is not in force.
-    package var landlockABI: Int
-    package var seccomp: Bool
-    package var noNewPrivileges: Bool
-    package var noCapabilities: Bool
+    package var landlockABI: Int = 0
+    package var seccomp: Bool = false
+    package var noNewPrivileges: Bool = false
+    package var noCapabilities: Bool = false
     /// errno of what was refused, 0 where nothing was.
-    package var landlockError: Int
-    package var seccompError: Int
-
-    package init(
-        policy: SandboxPolicy, landlockABI: Int = 0, seccomp: Bool = false, noNewPrivileges: Bool = false,
-        noCapabilities: Bool = false, landlockError: Int = 0, seccompError: Int = 0
-    ) {
-        self.policy = policy
-        self.landlockABI = landlockABI
-        self.seccomp = seccomp
-        self.noNewPrivileges = noNewPrivileges
-        self.noCapabilities = noCapabilities
-        self.landlockError = landlockError
-        self.seccompError = seccompError
-    }
+    package var landlockError: Int = 0
+    package var seccompError: Int = 0
 
     /// Whether everything that the sandbox consists of is in force.
     package var isComplete: Bool { landlockABI > 0 && seccomp && noNewPrivileges && noCapabilities }

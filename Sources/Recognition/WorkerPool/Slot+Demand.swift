@@ -1,35 +1,18 @@
 // What a slot puts off until a job needs it: the optional codecs and, in a pool that starts on demand, its first worker
 // (docs/internals/workers.md#lifecycle).
 
-import CWorkerSandbox
 import ClusterModel
 import Glibc
 import Synchronization
 
-/// Opens when a worker of the pool fails to start. Every slot then tries, so that a machine on which none can start is found
-/// out at once, and not slot by slot.
-final class StartGate: Sendable {
-    /// Readable from then on.
-    fileprivate let descriptor: CInt = worker_wake_descriptor()
-
-    init() { precondition(descriptor >= 0, "no descriptors left for a worker pool") }
-
-    deinit { close(descriptor) }
-
-    func open() {
-        var one: UInt64 = 1
-        _ = write(descriptor, &one, 8)
-    }
-}
-
 extension Slot {
     /// Waits until the slot has a job or is stopped, or the gate opens.
-    func awaitDemand(_ gate: StartGate) {
+    func awaitDemand(_ gate: WakeSignal) {
         shared.withLock { $0.statistics.state = .idle }
-        var waits: [pollfd] = [wake, gate.descriptor].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-        while waits[1].revents == 0, shared.withLock({ $0.queue.isEmpty && $0.stopDeadline == nil }) {
-            poll(&waits, nfds_t(waits.count), -1)
-            clearWake()
+        while shared.withLock({ $0.queue.isEmpty && $0.stopDeadline == nil }) {
+            let ready: [CInt] = Descriptor.readable([wake.descriptor, gate.descriptor], within: nil)
+            wake.clear()
+            if ready.contains(gate.descriptor) { return }
         }
     }
 }

@@ -46,7 +46,7 @@ extension Slot {
             isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment),
             pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0)
         request.existingOCR = try? source.get().existingOCR
-        worker.forgetErrors()
+        worker.child.forgetErrors()
         let clock = PageClock(configuration, pid: worker.pid)
         // The worker gets its own copy of the descriptor, which `source` keeps open until then.
         let isSent = withExtendedLifetime(source) {
@@ -132,7 +132,7 @@ extension Slot {
                 return .givenBack
             }
             let stop = stopDeadline
-            switch worker.wait(until: min(clock.nextCheck, stop ?? .max), wake: wake) {
+            switch worker.wait(until: min(clock.nextCheck, stop ?? .max), wake: wake.descriptor) {
             case .frame(.page(let number)):
                 // Rising and bounded: a worker cannot prolong its life without end.
                 guard number > page, number <= lastPage else {
@@ -167,7 +167,7 @@ extension Slot {
             case .frame(.failure(let failure)): return .answered(.failed(failure))
             case .frame(let frame): return .died(nonsense(worker, "an unexpected message (\(frame.kind))"), page: 0)
             case .broken(let error): return .died(nonsense(worker, error.text), page: 0)
-            case .woken: clearWake()
+            case .woken: wake.clear()
             case .ended:
                 let insideFrame = worker.isInsideFrame
                 return .died(

@@ -56,8 +56,7 @@ extension Slot {
         let rest = shared.withLock { shared in
             shared.hasEnded = true
             shared.statistics.state = .stopped
-            defer { shared.queue = [] }
-            return shared.queue
+            return exchange(&shared.queue, with: [])
         }
         for assignment in rest { callbacks.onOutcome(index, assignment, .returned, 0) }
     }
@@ -92,9 +91,9 @@ extension Slot {
 
     /// Waits for something to do; false when the worker ended meanwhile, which is nobody's fault.
     private func waitIdle(_ worker: WorkerChild) -> Bool {
-        switch worker.wait(until: nil, wake: wake) {
+        switch worker.wait(until: nil, wake: wake.descriptor) {
         case .woken:
-            clearWake()
+            wake.clear()
             return true
         case .timeout: return true
         case .ended:
@@ -122,19 +121,18 @@ extension Slot {
         let fastEngineOff = engineSwitch.offReason ?? history.reasonToSkipFastEngine
         let lineModel: LineModelLocation? = next?.profile.needsLineModel == true ? configuration.lineModel() : nil
         let isStandIn: Bool = lineModel != nil && history.lineModelFailed
-        var hello = WorkerHello(
+        let hello = WorkerHello(
             slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
-            bestTessdata: configuration.bestTessdata(), lineModel: isStandIn ? nil : lineModel?.directory,
-            niceness: configuration.niceness,
+            bestTessdata: configuration.bestTessdata(), adaptedModels: configuration.adaptedModels,
+            lineModel: isStandIn ? nil : lineModel?.directory, niceness: configuration.niceness,
             memoryLimitBytes: configuration.memoryLimitBytes,
             softDeadlineMs: UInt32(clamping: configuration.softDeadline.nanoseconds / 1_000_000),
             cpuLimitSeconds: UInt32(clamping: Int64(configuration.cpuLimit.inSeconds.rounded(.up))),
             limits: configuration.limits, sandbox: configuration.sandbox, fastEngineOff: fastEngineOff,
             language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil },
             cachedSelfTests: configuration.cachedSelfTests(), loadsOptionalCodecs: withCodecs)
-        hello.adaptedModels = configuration.adaptedModels
         let reason: Failure
-        switch WorkerChild.spawn(configuration, hello: hello) {
+        switch Result(catching: { () throws(Failure) in try WorkerChild(configuration, hello: hello) }) {
         case .failure(let failure): reason = failure
         case .success(let worker):
             (worker.bestTessdata, worker.lineModel, worker.isStandIn) = (hello.bestTessdata, lineModel, isStandIn)
@@ -171,11 +169,11 @@ extension Slot {
     private func awaitReady(_ worker: WorkerChild) -> Result<WorkerReady, Failure> {
         let deadline = MonotonicClock.deadline(after: configuration.startDeadline)
         while true {
-            switch worker.wait(until: deadline, wake: wake) {
+            switch worker.wait(until: deadline, wake: wake.descriptor) {
             case .frame(.ready(let ready)) where ready.protocolVersion == WorkerHello.protocolVersion:
                 return .success(ready)
             case .woken:
-                clearWake()
+                wake.clear()
                 guard stopDeadline == nil else {
                     _ = bury(worker)
                     return .failure(Failure(.interrupted, "the node stops"))
@@ -204,15 +202,14 @@ extension Slot {
             pause = min(pause * 2, configuration.startBackoffLimit)
         }
         shared.withLock { $0.statistics.state = .backingOff }
-        startGate?.open()
+        startGate?.raise()
         callbacks.onEvent(
             .startFailed(slot: index, failure: failure, consecutive: consecutive, retryIn: pause))
         let end = MonotonicClock.deadline(after: pause)
         while stopDeadline == nil {
             let left = end - MonotonicClock.nanoseconds()
             guard left > 0 else { return }
-            var wait = pollfd(fd: wake, events: Int16(POLLIN), revents: 0)
-            if poll(&wait, 1, CInt(clamping: left / 1_000_000 + 1)) > 0 { clearWake() }
+            if !Descriptor.readable([wake.descriptor], within: left).isEmpty { wake.clear() }
         }
     }
 
@@ -235,10 +232,8 @@ extension Slot {
             shared.statistics.pid = nil
             shared.statistics.languages = []
         }
-        let death = worker.bury(timeout: timeout)
-        shared.withLock { shared in
-            shared.reapedCPUSeconds += death.cpuSeconds
-        }
+        let death = worker.child.bury(timeout: timeout)
+        shared.withLock { $0.reapedCPUSeconds += death.cpuSeconds }
         return death
     }
 }

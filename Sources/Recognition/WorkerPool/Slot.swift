@@ -11,7 +11,6 @@
 // - every assignment is answered exactly once: it is in `queue`, or `running`, or answered;
 // - the thread that spawns workers lives as long as they do: the parent-death signal fires when the thread ends.
 
-import CWorkerSandbox
 import ClusterModel
 import Glibc
 import Synchronization
@@ -53,26 +52,24 @@ final class Slot: Sendable {
     let callbacks: WorkerPool.Callbacks
     /// Of the whole pool.
     let engineSwitch: EngineSwitch
-    /// Of the whole pool; nil unless it starts on demand.
-    let startGate: StartGate?
+    /// Of the whole pool; nil unless it starts on demand. It is raised when a worker fails to start. Every slot then tries,
+    /// so that a machine on which none can start is found out at once, and not slot by slot.
+    let startGate: WakeSignal?
     let shared = Mutex(Shared())
-    /// Readable when the queue or the stop deadline changed.
-    let wake: CInt
+    /// Raised when the queue or the stop deadline changed.
+    let wake = WakeSignal()
 
     init(
         index: SlotIndex, configuration: WorkerPoolConfiguration, callbacks: WorkerPool.Callbacks,
-        engineSwitch: EngineSwitch, startGate: StartGate?
+        engineSwitch: EngineSwitch, startGate: WakeSignal?
     ) {
         self.index = index
         self.configuration = configuration
         self.callbacks = callbacks
         self.engineSwitch = engineSwitch
         self.startGate = startGate
-        wake = worker_wake_descriptor()
-        precondition(wake >= 0, "no descriptors left for a worker slot")
+        precondition(wake.descriptor >= 0, "no descriptors left for a worker slot")
     }
-
-    deinit { close(wake) }
 
     func start() {
         let context = Unmanaged.passRetained(self)
@@ -96,16 +93,11 @@ final class Slot: Sendable {
             shared.queue.append(assignment)
             return true
         }
-        if isTaken { signal() }
+        if isTaken { wake.raise() }
         return isTaken
     }
 
-    func takeQueued() -> [Assignment] {
-        shared.withLock { shared in
-            defer { shared.queue = [] }
-            return shared.queue
-        }
-    }
+    func takeQueued() -> [Assignment] { shared.withLock { exchange(&$0.queue, with: []) } }
 
     func takeLastQueued() -> Assignment? { shared.withLock { $0.queue.popLast() } }
 
@@ -118,21 +110,17 @@ final class Slot: Sendable {
             }
             return (nil, shared.queue.isEmpty ? nil : shared.queue.removeFirst())
         }
-        if found.running != nil { signal() }
+        if found.running != nil { wake.raise() }
         return found
     }
 
     func requestStop(at deadline: Int64) {
         shared.withLock { $0.stopDeadline = min($0.stopDeadline ?? .max, deadline) }
-        signal()
+        wake.raise()
     }
 
     func join() {
-        let thread = shared.withLock { shared in
-            defer { shared.thread = nil }
-            return shared.thread
-        }
-        if let thread { pthread_join(thread, nil) }
+        if let thread = shared.withLock({ $0.thread.take() }) { pthread_join(thread, nil) }
     }
 
     func statistics() -> SlotStatistics {
@@ -154,16 +142,6 @@ final class Slot: Sendable {
             let running = shared.statistics.jobStarted.map { MonotonicClock.nanoseconds() - $0.nanoseconds }
             return shared.busyNanoseconds + (running ?? 0)
         }
-    }
-
-    private func signal() {
-        var one: UInt64 = 1
-        _ = write(wake, &one, 8)
-    }
-
-    func clearWake() {
-        var count: UInt64 = 0
-        _ = read(wake, &count, 8)
     }
 
     var isInterrupted: Bool { shared.withLock { $0.isInterrupted } }

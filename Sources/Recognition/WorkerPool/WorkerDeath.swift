@@ -5,13 +5,13 @@ import CWorkerSandbox
 import Glibc
 
 /// The end of a process.
-struct WorkerDeath {
-    let wasSignalled: Bool
+package struct WorkerDeath {
+    package let wasSignalled: Bool
     /// Exit status, or number of the signal.
-    let code: CInt
+    package let code: CInt
     let cpuSeconds: Double
     /// Last of what it wrote to standard error.
-    let lastWords: String
+    package let lastWords: String
 
     /// - Parameter insideFrame: whether the socket ended in the middle of a message.
     func failure(insideFrame: Bool) -> Failure {

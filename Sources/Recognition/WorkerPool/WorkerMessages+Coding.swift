@@ -1,4 +1,4 @@
-// The messages' fields in the order in which they are written.
+// The fields of a request in the order in which they are written.
 
 import ClusterModel
 
@@ -14,95 +14,6 @@ extension ImageLimits {
             values.append(Int(value))
         }
         self.init(pixels: values[0], bytes: values[1], pages: values[2], side: values[3])
-    }
-}
-
-extension WorkerHello {
-    func write(to writer: inout ByteWriter) {
-        writer.integer(protocolVersion)
-        writer.integer(UInt32(clamping: slot))
-        writer.integer(parentPID)
-        writer.string(tessdata)
-        writer.string(bestTessdata ?? "")
-        writer.string(adaptedModels ?? "")
-        writer.string(lineModel ?? "")
-        writer.integer(Int8(clamping: niceness))
-        writer.integer(memoryLimitBytes)
-        writer.integer(softDeadlineMs)
-        writer.integer(cpuLimitSeconds)
-        limits.write(to: &writer)
-        writer.integer(sandbox.rawValue)
-        writer.string(fastEngineOff ?? "")
-        writer.string(language ?? "")
-        writer.string(cachedSelfTests)
-        writer.flag(loadsOptionalCodecs)
-    }
-
-    init?(from reader: inout ByteReader) {
-        guard let version = reader.integer(UInt16.self), let slot = reader.integer(UInt32.self),
-            let parentPID = reader.integer(Int32.self), let tessdata = reader.string(),
-            let bestTessdata = reader.string(), let adapted = reader.string(), let lineModel = reader.string(),
-            let niceness = reader.integer(Int8.self),
-            let memory = reader.integer(UInt64.self),
-            let soft = reader.integer(UInt32.self), let cpu = reader.integer(UInt32.self),
-            let limits = ImageLimits(from: &reader),
-            let sandbox = reader.integer(UInt8.self).flatMap(SandboxPolicy.init(rawValue:)),
-            let fastEngineOff = reader.string(), let language = reader.string(), let cachedSelfTests = reader.string(),
-            let loadsOptionalCodecs = reader.flag()
-        else { return nil }
-        self.init(
-            slot: Int(slot), parentPID: parentPID, tessdata: tessdata,
-            bestTessdata: bestTessdata.isEmpty ? nil : bestTessdata, lineModel: lineModel.isEmpty ? nil : lineModel,
-            niceness: Int(niceness), memoryLimitBytes: memory,
-            softDeadlineMs: soft, cpuLimitSeconds: cpu, limits: limits, sandbox: sandbox,
-            fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language,
-            cachedSelfTests: cachedSelfTests, loadsOptionalCodecs: loadsOptionalCodecs)
-        adaptedModels = adapted.isEmpty ? nil : adapted
-        protocolVersion = version
-    }
-}
-
-extension EngineReport {
-    func write(to writer: inout ByteWriter) {
-        writer.flag(isFast)
-        switch self {
-        case .fast(let networks): writer.string(networks ?? "")
-        case .library(let reason): writer.string(reason)
-        }
-    }
-
-    init?(from reader: inout ByteReader) {
-        guard let isFast = reader.flag(), let text = reader.string() else { return nil }
-        self = isFast ? .fast(networks: text.isEmpty ? nil : text) : .library(because: text)
-    }
-}
-
-extension WorkerReady {
-    func write(to writer: inout ByteWriter) {
-        writer.integer(protocolVersion)
-        writer.integer(sandbox.policy.rawValue)
-        for value in [sandbox.landlockABI, sandbox.landlockError, sandbox.seccompError] {
-            writer.integer(Int32(clamping: value))
-        }
-        for value in [sandbox.seccomp, sandbox.noNewPrivileges, sandbox.noCapabilities] { writer.flag(value) }
-        engine.write(to: &writer)
-        writer.string(passedSelfTest ?? "")
-    }
-
-    init?(from reader: inout ByteReader) {
-        guard let version = reader.integer(UInt16.self),
-            let policy = reader.integer(UInt8.self).flatMap(SandboxPolicy.init(rawValue:)),
-            let landlock = reader.integer(Int32.self), let landlockError = reader.integer(Int32.self),
-            let seccompError = reader.integer(Int32.self), let seccomp = reader.flag(),
-            let noNewPrivileges = reader.flag(), let noCapabilities = reader.flag(),
-            let engine = EngineReport(from: &reader), let passedSelfTest = reader.string()
-        else { return nil }
-        self.init(
-            sandbox: SandboxReport(
-                policy: policy, landlockABI: Int(landlock), seccomp: seccomp, noNewPrivileges: noNewPrivileges,
-                noCapabilities: noCapabilities, landlockError: Int(landlockError), seccompError: Int(seccompError)),
-            engine: engine, passedSelfTest: passedSelfTest.isEmpty ? nil : passedSelfTest)
-        protocolVersion = version
     }
 }
 

@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// Bounds on one image, checked by the worker before it decodes.
-package struct ImageLimits: Hashable, Sendable {
+package struct ImageLimits: Codable, Hashable, Sendable {
     /// Width times height of a page.
     package var pixels: Int
     /// Size of the file.
@@ -24,9 +24,9 @@ package struct ImageLimits: Hashable, Sendable {
 }
 
 /// The node's first message: everything that stays the same for the life of the worker.
-package struct WorkerHello: Hashable, Sendable {
+package struct WorkerHello: Codable, Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 13
+    package static let protocolVersion: UInt16 = 14
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -53,48 +53,18 @@ package struct WorkerHello: Hashable, Sendable {
     /// The language of the job that will come first; nil if it is not known.
     package var language: String?
     /// Records of the self-tests of the fast functions that need not run again.
-    package var cachedSelfTests: String
+    package var cachedSelfTests: String = ""
     /// Whether to load the libraries for JPEG XL, HEIF and DjVu, which cannot be done inside the sandbox.
-    package var loadsOptionalCodecs: Bool
-
-    package init(
-        slot: Int, parentPID: Int32, tessdata: String, bestTessdata: String? = nil, lineModel: String? = nil,
-        niceness: Int,
-        memoryLimitBytes: UInt64, softDeadlineMs: UInt32, cpuLimitSeconds: UInt32, limits: ImageLimits,
-        sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil, cachedSelfTests: String = "",
-        loadsOptionalCodecs: Bool = true
-    ) {
-        self.slot = slot
-        self.parentPID = parentPID
-        self.tessdata = tessdata
-        self.bestTessdata = bestTessdata
-        self.lineModel = lineModel
-        self.niceness = niceness
-        self.memoryLimitBytes = memoryLimitBytes
-        self.softDeadlineMs = softDeadlineMs
-        self.cpuLimitSeconds = cpuLimitSeconds
-        self.limits = limits
-        self.sandbox = sandbox
-        self.fastEngineOff = fastEngineOff
-        self.language = language
-        self.cachedSelfTests = cachedSelfTests
-        self.loadsOptionalCodecs = loadsOptionalCodecs
-    }
+    package var loadsOptionalCodecs: Bool = true
 }
 
 /// The worker's first message: it may be given jobs.
-package struct WorkerReady: Hashable, Sendable {
+package struct WorkerReady: Codable, Hashable, Sendable {
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var sandbox: SandboxReport
     package var engine: EngineReport
     /// The record of a self-test that it has run and passed.
     package var passedSelfTest: String?
-
-    package init(sandbox: SandboxReport, engine: EngineReport, passedSelfTest: String? = nil) {
-        self.sandbox = sandbox
-        self.engine = engine
-        self.passedSelfTest = passedSelfTest
-    }
 }
 
 /// A page at which a worker died, or which it had to be stopped at.
@@ -102,11 +72,6 @@ package struct LostPage: Hashable, Sendable {
     /// In the file, from 1.
     package let number: Int
     package let failure: Failure
-
-    package init(number: Int, failure: Failure) {
-        self.number = number
-        self.failure = failure
-    }
 }
 
 /// One job for a worker; the image's descriptor travels beside it, its name does not.
@@ -116,13 +81,13 @@ package struct WorkerRequest: Hashable, Sendable {
     package var profile: Profile
     package var pages: PageRange
     package var limits: ImageLimits
-    package var engine: EngineUse
+    package var engine: EngineUse = .fast
     /// Whether the job has failed before for a reason that may pass: a page that fails so again now costs only itself.
-    package var isRepeated: Bool
+    package var isRepeated: Bool = false
     /// Pages that are not to be tried again.
-    package var lostPages: [LostPage]
+    package var lostPages: [LostPage] = []
     /// Longer side of the pictures for the profile's reader; 0 keeps their size and loses nothing.
-    package var pictureSidePixels: Int
+    package var pictureSidePixels: Int = 0
     /// To be told when recognition of a page begins. Set by the worker process; not part of the message.
     package var progress = PageProgress.none
     /// Tells a large file from all others; nil for a small one. Set by the worker process, too.
@@ -134,21 +99,6 @@ package struct WorkerRequest: Hashable, Sendable {
     package var revisedResult: [UInt8] = []
     /// Not together with `revisedResult`.
     package var existingOCR: ExistingOCR?
-
-    package init(
-        key: JobKey, language: String, profile: Profile, pages: PageRange, limits: ImageLimits,
-        engine: EngineUse = .fast, isRepeated: Bool = false, lostPages: [LostPage] = [], pictureSidePixels: Int = 0
-    ) {
-        self.key = key
-        self.language = language
-        self.profile = profile
-        self.pages = pages
-        self.limits = limits
-        self.engine = engine
-        self.isRepeated = isRepeated
-        self.lostPages = lostPages
-        self.pictureSidePixels = pictureSidePixels
-    }
 }
 
 /// What a worker that puts a PDF together does with the file of a request.

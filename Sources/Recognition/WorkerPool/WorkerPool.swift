@@ -54,7 +54,8 @@ package final class WorkerPool: Sendable {
             onEvent: onEvent, onDifference: onDifference, onPicture: onPicture, complete: complete)
         self.callbacks = callbacks
         let engineSwitch = EngineSwitch(off: configuration.fastEngineOff)
-        let startGate: StartGate? = configuration.startsOnDemand ? StartGate() : nil
+        let startGate: WakeSignal? = configuration.startsOnDemand ? WakeSignal() : nil
+        precondition(startGate?.descriptor ?? 0 >= 0, "no descriptors left for a worker pool")
         slots = (0..<configuration.slots).map {
             Slot(
                 index: SlotIndex($0), configuration: configuration, callbacks: callbacks, engineSwitch: engineSwitch,

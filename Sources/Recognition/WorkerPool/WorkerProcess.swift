@@ -111,9 +111,7 @@ package enum WorkerProcess {
 /// The worker's end of the socket. Ends the process when the node is gone.
 private struct WorkerLink {
     let socket: CInt
-    private var reader = FrameReader()
-
-    init(socket: CInt) { self.socket = socket }
+    var reader = FrameReader()
 
     func send(_ frame: Frame) {
         guard Descriptor.writeAll(frame.encoded, to: socket) else { exit(WorkerProcess.ExitStatus.answerLost) }

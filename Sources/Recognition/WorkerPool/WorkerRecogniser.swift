@@ -28,50 +28,40 @@ extension WorkerRecogniser {
 
 /// Tells the node that a page begins: its deadline and processor time restart.
 package struct PageProgress: Hashable, Sendable {
-    private let socket: CInt
-    private let cpuLimitSeconds: UInt32
+    let socket: CInt
+    let cpuLimitSeconds: UInt32
 
     /// Tells nobody: for recognition outside of a worker.
     package static let none = PageProgress(socket: -1, cpuLimitSeconds: 0)
 
-    init(socket: CInt, cpuLimitSeconds: UInt32) {
-        self.socket = socket
-        self.cpuLimitSeconds = cpuLimitSeconds
-    }
-
     /// Tells the node that the file has so many pages, that the first part of them is recognised, and that the others
     /// are to be jobs of their own. Before the first page, of a job that covers the whole file.
     package func counted(_ pageCount: Int) {
-        guard socket >= 0, pageCount > 0 else { return }
-        _ = Descriptor.writeAll(Frame.pageCount(UInt32(clamping: pageCount)).encoded, to: socket)
+        if pageCount > 0 { send(.pageCount(UInt32(clamping: pageCount))) }
     }
 
     /// Gives the node a page as PNG or JPEG, for a fallback engine.
     package func picture(of page: Int, _ bytes: [UInt8]) {
-        guard socket >= 0, page > 0, bytes.count <= Limits.pagePictureByteCount else { return }
-        _ = Descriptor.writeAll(Frame.picture(UInt32(clamping: page), bytes).encoded, to: socket)
+        if page > 0, bytes.count <= Limits.pagePictureByteCount { send(.picture(UInt32(clamping: page), bytes)) }
     }
 
     /// Passes on the next bytes of a PDF.
     package func document(_ bytes: UnsafeRawBufferPointer) {
-        guard socket >= 0 else { return }
         for start in stride(from: 0, to: bytes.count, by: Int(Frame.largeByteCount)) {
-            _ = Descriptor.writeAll(
-                Frame.document(Array(bytes[start...].prefix(Int(Frame.largeByteCount)))).encoded, to: socket)
+            send(.document(Array(bytes[start...].prefix(Int(Frame.largeByteCount)))))
         }
     }
 
     /// Tells the node that the fast functions read the job differently from the library's own.
-    package func engineDiffers(_ detail: String) {
-        guard socket >= 0 else { return }
-        _ = Descriptor.writeAll(Frame.engineDiffers(detail).encoded, to: socket)
-    }
+    package func engineDiffers(_ detail: String) { send(.engineDiffers(detail)) }
 
     /// - Parameter page: counted from 1, greater at every call of one job.
     package func pageStarted(_ page: Int) {
-        guard socket >= 0, page > 0 else { return }
+        guard page > 0 else { return }
         if cpuLimitSeconds > 0 { _ = worker_limit_cpu_from_now(UInt64(cpuLimitSeconds)) }
-        // Should the node be gone, the answer's write or the parent-death signal ends the process.
-        _ = Descriptor.writeAll(Frame.page(UInt32(clamping: page)).encoded, to: socket)
+        send(.page(UInt32(clamping: page)))
     }
+
+    /// Should the node be gone, the answer's write or the parent-death signal ends the process.
+    private func send(_ frame: Frame) { if socket >= 0 { _ = Descriptor.writeAll(frame.encoded, to: socket) } }
 }
