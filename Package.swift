@@ -457,8 +457,8 @@ let package = Package(
             "Tests/OCRTests",
             uses:
                 """
-                CImages CLayout CTesseract ClusterModel Crypto OCR PageFiles PageFormats PageLayout PageModel bare-loop
-                compare-engine engine-faults engine-probes
+                CImages CLayout CTesseract CWorkerSandbox ClusterModel Crypto OCR PageFiles PageFormats PageLayout
+                PageModel bare-loop compare-engine engine-faults engine-probes
                 """),
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),

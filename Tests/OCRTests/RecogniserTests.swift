@@ -1,9 +1,11 @@
+import CWorkerSandbox
 import ClusterModel
 import Crypto
 import Foundation
-import OCR
 import TestHarness
 import Testing
+
+@testable import OCR
 
 @Suite("A recogniser", .serialized, .computes)
 struct RecogniserTests {
@@ -177,14 +179,14 @@ struct OutOfMemoryTests {
 
     @Test("in Tesseract exits with a code of its own")
     func engine() async {
-        await #expect(processExitsWith: .exitCode(Recogniser.outOfMemoryExitCode)) {
-            Recogniser.exitWhenOutOfMemory()
+        await #expect(processExitsWith: .exitCode(WORKER_OUT_OF_MEMORY_STATUS)) {
+            _ = worker_install_new_handler()
             let tessdata = try #require(Samples.tessdata)
             OutOfMemoryTests.limitGrowth(to: 64 << 20)
             var recognisers: [Recogniser] = []
             for _ in 0..<100 {
                 let recogniser = Recogniser(tessdata: tessdata)
-                try recogniser.load(language: "eng")
+                _ = try recogniser.engine(for: "eng", in: tessdata)
                 recognisers.append(recogniser)
             }
         }

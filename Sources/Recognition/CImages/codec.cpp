@@ -20,10 +20,6 @@ template <typename Body> auto guarded(char *error, size_t capacity, const Body &
 
 }  // namespace
 
-ocr::PixOwner ocr::new_page(int width, int height, int depth) {
-    return owned(pixCreate(width, height, depth));
-}
-
 Pix *ocr::from_rgba(PixOwner page) {
     pixEndianByteSwap(page.get());
     auto *image = reinterpret_cast<ocr_image *>(page.release());

@@ -59,8 +59,6 @@ class Library {
     void *handle = nullptr;
 };
 
-// A page without pixels set.
-PixOwner new_page(int width, int height, int depth);
 // Finishes a page whose rows were filled with bytes in the order red, green, blue, alpha.
 Pix *from_rgba(PixOwner page);
 

@@ -56,7 +56,7 @@ class File : public ocr_coded {
             library.call<void *>("ddjvu_format_create", style, is_bitonal ? 0 : 3, is_bitonal ? nullptr : masks),
             "ddjvu_format_release");
         library.call("ddjvu_format_set_row_order", format.get(), 1);
-        ocr::PixOwner image = ocr::new_page(width, height, is_bitonal ? 1 : 32);
+        ocr::PixOwner image = ocr::owned(pixCreate(width, height, is_bitonal ? 1 : 32));
         const Area area{0, 0, static_cast<unsigned>(width), static_cast<unsigned>(height)};
         const unsigned long row_byte_count = 4ul * pixGetWpl(image.get());
         const bool has_picture = library.call<int>(

@@ -54,7 +54,7 @@ class File : public ocr_coded {
         int stride = 0;
         const auto *rows = library.call<const uint8_t *>("heif_image_get_plane_readonly", decoded, channel, &stride);
         if (rows == nullptr || width <= 0 || stride / 4 < width) throw std::runtime_error("its samples cannot be converted");
-        ocr::PixOwner page = ocr::new_page(width, height, 32);
+        ocr::PixOwner page = ocr::owned(pixCreate(width, height, 32));
         for (size_t row = 0; row < static_cast<size_t>(height); row++) {
             std::memcpy(pixGetData(page.get()) + row * width, rows + row * stride, size_t{4} * width);
         }

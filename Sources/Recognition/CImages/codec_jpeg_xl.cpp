@@ -42,7 +42,7 @@ class File : public ocr_coded {
     Pix *decode(int index) override {
         int width = 0, height = 0;
         size(index, width, height);
-        ocr::PixOwner page = ocr::new_page(width, height, 32);
+        ocr::PixOwner page = ocr::owned(pixCreate(width, height, 32));
         const auto decoder = start(has_image);
         require(decoder.get(), needs_buffer);
         const PixelFormat format;

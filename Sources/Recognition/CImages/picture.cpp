@@ -5,6 +5,9 @@
 #include <algorithm>
 
 #include "CImages.h"
+#include "images/pix.h"
+
+using ocr::PixOwner;
 
 namespace {
 
@@ -46,30 +49,33 @@ Pix *grey_of_colour(Pix *image) {
 }
 
 // With the samples that can be written, on white, at most `side` pixels long; null if out of memory.
-Pix *shown(Pix *original, const ocr_picture &picture, int side) {
-    Pix *plain = pixGetDepth(original) == 16 ? grey_of_16_bits(original, picture.greatest_sample)
-                 : picture.is_negative       ? pixConvertTo8(original, 0)
-                                             : pixRemoveColormap(original, REMOVE_CMAP_BASED_ON_SRC);
-    if (plain != nullptr && picture.is_negative) pixInvert(plain, plain);
-    if (plain != nullptr && pixGetDepth(plain) != 1) {
-        Pix *even = pixConvertTo8Or32(plain, L_CLONE, 0);
-        pixDestroy(&plain);
-        plain = even;
-    }
-    if (plain != nullptr && pixGetDepth(plain) == 32 && pixGetSpp(plain) == 4) {
-        Pix *opaque = pixAlphaBlendUniform(plain, 0xFFFFFF00);
-        pixDestroy(&plain);
-        plain = opaque;
-        if (plain != nullptr) pixSetSpp(plain, 3);
+PixOwner shown(Pix *original, const ocr_picture &picture, int side) {
+    PixOwner plain(pixGetDepth(original) == 16 ? grey_of_16_bits(original, picture.greatest_sample)
+                   : picture.is_negative       ? pixConvertTo8(original, 0)
+                                               : pixRemoveColormap(original, REMOVE_CMAP_BASED_ON_SRC));
+    if (plain != nullptr && picture.is_negative) pixInvert(plain.get(), plain.get());
+    if (plain != nullptr && pixGetDepth(plain.get()) != 1) plain.reset(pixConvertTo8Or32(plain.get(), L_CLONE, 0));
+    if (plain != nullptr && pixGetDepth(plain.get()) == 32 && pixGetSpp(plain.get()) == 4) {
+        plain.reset(pixAlphaBlendUniform(plain.get(), 0xFFFFFF00));
+        if (plain != nullptr) pixSetSpp(plain.get(), 3);
     }
     if (plain == nullptr) return nullptr;
-    const int longer = std::max(pixGetWidth(plain), pixGetHeight(plain));
+    const int longer = std::max(pixGetWidth(plain.get()), pixGetHeight(plain.get()));
     if (longer <= side) return plain;
     const float scale = static_cast<float>(side) / static_cast<float>(longer);
     // Black and white alone would lose thin strokes.
-    Pix *small = pixGetDepth(plain) == 1 ? pixScaleToGray(plain, scale) : pixScale(plain, scale, scale);
-    pixDestroy(&plain);
-    return small;
+    return PixOwner(pixGetDepth(plain.get()) == 1 ? pixScaleToGray(plain.get(), scale) : pixScale(plain.get(), scale, scale));
+}
+
+// A file of the format IFF_TIFF_G4, IFF_PNG or IFF_JFIF_JPEG; null if out of memory.
+uint8_t *written(Pix *pix, int format, int quality, size_t *byte_count) {
+    l_uint8 *bytes = nullptr;
+    const l_ok failed = format == IFF_TIFF_G4 ? pixWriteMemTiff(&bytes, byte_count, pix, IFF_TIFF_G4)
+                        : format == IFF_PNG   ? pixWriteMemPng(&bytes, byte_count, pix, 0)
+                                              : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
+    if (failed == 0) return bytes;
+    lept_free(bytes);
+    return nullptr;
 }
 
 }  // namespace
@@ -77,58 +83,37 @@ Pix *shown(Pix *original, const ocr_picture &picture, int side) {
 extern "C" {
 
 uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
-    *byte_count = 0;
     Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
-    Pix *pix = original != nullptr ? shown(original, picture, side) : nullptr;
+    const PixOwner pix = original != nullptr ? shown(original, picture, side) : nullptr;
     if (pix == nullptr) return nullptr;
-    l_uint8 *bytes = nullptr;
-    const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemPng(&bytes, byte_count, pix, 0)
-                                              : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
-    pixDestroy(&pix);
-    if (failed == 0) return bytes;
-    lept_free(bytes);
-    return nullptr;
+    return written(pix.get(), pixGetDepth(pix.get()) == 1 ? IFF_PNG : IFF_JFIF_JPEG, quality, byte_count);
 }
 
 uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
-    *byte_count = 0;
     Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
-    Pix *grey = grey_of_colour(original);
-    Pix *pix = shown(grey != nullptr ? grey : original, picture, side);
-    pixDestroy(&grey);
+    PixOwner pix(grey_of_colour(original));
+    pix = shown(pix != nullptr ? pix.get() : original, picture, side);
     if (pix == nullptr) return nullptr;
     // At zlib's default level, packing a page costs as much as recognising it.
-    pixSetZlibCompression(pix, 2);
-    l_uint8 *bytes = nullptr;
-    const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemTiff(&bytes, byte_count, pix, IFF_TIFF_G4)
-                        : quality == 0        ? pixWriteMemPng(&bytes, byte_count, pix, 0)
-                                              : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
-    pixDestroy(&pix);
-    if (failed == 0) return bytes;
-    lept_free(bytes);
-    return nullptr;
+    pixSetZlibCompression(pix.get(), 2);
+    const int format = pixGetDepth(pix.get()) == 1 ? IFF_TIFF_G4 : quality == 0 ? IFF_PNG : IFF_JFIF_JPEG;
+    return written(pix.get(), format, quality, byte_count);
 }
 
 uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count) {
     // The least that saves most: other readers have the picture for a moment only.
     const int compression = 1;
-    Pix *pix = pixClone(reinterpret_cast<Pix *>(image));
-    l_uint8 *bytes = nullptr;
-    size_t count = 0;
+    PixOwner pix(pixClone(reinterpret_cast<Pix *>(image)));
     while (pix != nullptr) {
-        pixSetZlibCompression(pix, compression);
-        if (pixWriteMemPng(&bytes, &count, pix, 0) == 0 && bytes != nullptr && count <= byte_limit) break;
-        if (bytes != nullptr) lept_free(bytes);
-        bytes = nullptr;
+        pixSetZlibCompression(pix.get(), compression);
+        uint8_t *bytes = written(pix.get(), IFF_PNG, 0, byte_count);
+        if (bytes != nullptr && *byte_count <= byte_limit) return bytes;
+        lept_free(bytes);
         // Too large, or of a depth that PNG does not have.
-        Pix *grey = pixGetWidth(pix) > 1 && pixGetHeight(pix) > 1 ? pixConvertTo8(pix, 0) : nullptr;
-        pixDestroy(&pix);
-        pix = grey != nullptr ? pixScaleAreaMap2(grey) : nullptr;
-        pixDestroy(&grey);
+        pix.reset(pixGetWidth(pix.get()) > 1 && pixGetHeight(pix.get()) > 1 ? pixConvertTo8(pix.get(), 0) : nullptr);
+        if (pix != nullptr) pix.reset(pixScaleAreaMap2(pix.get()));
     }
-    pixDestroy(&pix);
-    *byte_count = bytes != nullptr ? count : 0;
-    return bytes;
+    return nullptr;
 }
 
 void ocr_picture_free(uint8_t *bytes) { lept_free(bytes); }

@@ -161,5 +161,3 @@ uint8_t *ocr_png_mended(const uint8_t *bytes, size_t byte_count, size_t *mended_
     *mended_count = (size_t)(end - mended);
     return mended;
 }
-
-void ocr_png_free(uint8_t *mended) { free(mended); }

@@ -4,12 +4,12 @@
 #include <tesseract/baseapi.h>
 
 #include <cstdio>
-#include <exception>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "CTesseract.h"
+#include "engine.h"
+#include "images/pix.h"
 
 // A handle of its own: the detector belongs to Tesseract's older engine, which handles for recognition do not load.
 struct ocr_detector {
@@ -26,47 +26,35 @@ const int greatest_side = 5000;
 extern "C" {
 
 ocr_detector *ocr_detector_create(const char *directory, char *error, size_t capacity) {
-    try {
+    ocr_detector *created = nullptr;
+    ocr::succeeds([&] {
         auto detector = std::make_unique<ocr_detector>();
         const std::vector<std::string> names = {"debug_file"};
         const std::vector<std::string> values = {"/dev/null"};
         detector->api.SetVariable("debug_file", "/dev/null");
         if (detector->api.Init(
                 directory, "osd", tesseract::OEM_TESSERACT_ONLY, nullptr, 0, &names, &values, false) != 0) {
-            std::snprintf(error, capacity, "Tesseract cannot load the model osd");
-            return nullptr;
+            throw std::runtime_error("Tesseract cannot load the model osd");
         }
         detector->api.SetVariable("debug_file", "/dev/null");
         setMsgSeverity(L_SEVERITY_NONE);
-        return detector.release();
-    } catch (const std::exception &exception) {
-        std::snprintf(error, capacity, "%s", exception.what());
-    } catch (...) {
-        std::snprintf(error, capacity, "unknown exception");
-    }
-    return nullptr;
+        created = detector.release();
+    }, error, capacity);
+    return created;
 }
 
-void ocr_detector_free(ocr_detector *detector) {
-    try {
-        delete detector;
-    } catch (...) {
-        // A destructor that throws has nothing to tell that the next job needs.
-    }
-}
+void ocr_detector_free(ocr_detector *detector) { delete detector; }
 
 bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation) {
     *orientation = ocr_orientation{};
     // In grey: of some palettes the detector sees nothing.
-    Pix *grey = reinterpret_cast<Pix *>(ocr_image_reduced(image, greatest_side));
-    if (grey == nullptr) return false;
-    bool has_looked = false;
-    try {
+    const ocr::PixOwner grey(reinterpret_cast<Pix *>(ocr_image_reduced(image, greatest_side)));
+    return grey != nullptr && ocr::succeeds([&] {
         tesseract::TessBaseAPI &api = detector->api;
         api.SetPageSegMode(tesseract::PSM_AUTO_OSD);
         // It stops at five times this number.
         api.SetVariable("min_characters_to_try", std::to_string(letter_limit / 5).c_str());
-        api.SetImage(grey);
+        api.SetImage(grey.get());
         int degrees = 0;
         const char *script = nullptr;
         // False for a page with too few letters, which is no error.
@@ -78,12 +66,7 @@ bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int lette
             std::snprintf(orientation->script, sizeof orientation->script, "%s", script != nullptr ? script : "");
         }
         api.Clear();
-        has_looked = true;
-    } catch (...) {
-        // Told by the answer.
-    }
-    pixDestroy(&grey);
-    return has_looked;
+    });
 }
 
 }  // extern "C"

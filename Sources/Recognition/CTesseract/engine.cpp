@@ -35,10 +35,6 @@ namespace {
 // The name of a file that is nowhere, to make Tesseract say so.
 const char *const no_such_file = "/nonexistent/config";
 
-void copy_text(const std::string &text, char *buffer, size_t capacity) {
-    if (capacity > 0) std::snprintf(buffer, capacity, "%s", text.c_str());
-}
-
 bool has_words(const ocr::PageText &text) { return ocr::sureness(text).characters > 0; }
 
 // Whether a page has words, and their mean confidence is at least this.
@@ -228,7 +224,8 @@ const char *ocr_tesseract_version(void) { return tesseract::TessBaseAPI::Version
 
 ocr_engine *ocr_engine_create(
     const char *directory, const char *languages, const char *words, const char *patterns, char *error, size_t capacity) {
-    try {
+    ocr_engine *created = nullptr;
+    ocr::succeeds([&] {
         auto engine = std::make_unique<ocr_engine>();
         // Given as a variable of Init, or the messages of loading would still be printed.
         std::vector<std::string> names = {"debug_file"};
@@ -236,41 +233,29 @@ ocr_engine *ocr_engine_create(
         const ocr::WordLists lists(words, patterns, names, values);
         engine->api.SetVariable("debug_file", "/dev/null");
         if (engine->api.Init(directory, languages, tesseract::OEM_LSTM_ONLY, nullptr, 0, &names, &values, false) != 0) {
-            copy_text("Tesseract cannot load the models", error, capacity);
-            return nullptr;
+            throw std::runtime_error("Tesseract cannot load the models");
         }
         engine->api.SetVariable("debug_file", "/dev/null");
         // Opens the debug file now, while the process may still open one; Tesseract keeps it.
         engine->api.ReadConfigFile(no_such_file);
         engine->model_mode = engine->api.GetPageSegMode();
         setMsgSeverity(L_SEVERITY_NONE);
-        return engine.release();
-    } catch (const std::exception &exception) {
-        copy_text(exception.what(), error, capacity);
-    } catch (...) {
-        copy_text("unknown exception", error, capacity);
-    }
-    return nullptr;
+        created = engine.release();
+    }, error, capacity);
+    return created;
 }
 
 void ocr_open_debug_output(void) {
-    try {
+    // After a failure the first engine opens it, if it may.
+    ocr::succeeds([] {
         tesseract::TessBaseAPI api;
         api.SetVariable("debug_file", "/dev/null");
         // The complaint about the missing file is the first message.
         api.ReadConfigFile(no_such_file);
-    } catch (...) {
-        // Then the first engine opens it, if it may.
-    }
+    });
 }
 
-void ocr_engine_free(ocr_engine *engine) {
-    try {
-        delete engine;
-    } catch (...) {
-        // A destructor that throws has nothing to tell that the next job needs.
-    }
-}
+void ocr_engine_free(ocr_engine *engine) { delete engine; }
 
 int ocr_engine_model_mode(const ocr_engine *engine) { return engine->model_mode; }
 
@@ -280,15 +265,14 @@ bool ocr_engine_has_character(const ocr_engine *engine, const char *character) {
 
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity) {
     if (capacity > 0) buffer[0] = 0;
-    try {
+    // Left empty after a failure.
+    ocr::succeeds([&] {
         std::vector<std::string> names;
         engine->api.GetLoadedLanguagesAsVector(&names);
         std::string joined;
         for (const auto &name : names) joined += (joined.empty() ? "" : "+") + name;
-        copy_text(joined, buffer, capacity);
-    } catch (...) {
-        // Left empty.
-    }
+        std::snprintf(buffer, capacity, "%s", joined.c_str());
+    });
 }
 
 void ocr_engine_recognise(

@@ -17,16 +17,9 @@ namespace {
 // Empty: all is well.
 template <typename Body>
 bool is_done(Body body, char *reason, size_t capacity) {
-    std::string text;
-    try {
-        text = body();
-    } catch (const std::exception &exception) {
-        text = exception.what();
-    } catch (...) {
-        text = "unknown exception";
-    }
-    if (capacity > 0) std::snprintf(reason, capacity, "%s", text.c_str());
-    return text.empty();
+    return ocr::succeeds([&] {
+        if (const std::string text = body(); !text.empty()) throw std::runtime_error(text);
+    }, reason, capacity);
 }
 
 // False or null after an exception.

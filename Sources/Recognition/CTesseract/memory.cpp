@@ -1,16 +1,10 @@
-// How a worker keeps its memory, and what happens when it runs out.
+// How a worker keeps its memory.
 
 #include <cstdlib>
-#include <new>
 
 #include <malloc.h>
-#include <unistd.h>
 
 #include "CTesseract.h"
-
-extern "C" void ocr_exit_when_out_of_memory(void) {
-    std::set_new_handler([] { _exit(OCR_EXIT_OUT_OF_MEMORY); });
-}
 
 extern "C" bool ocr_can_allocate(size_t byte_count) {
     // Volatile: the optimiser may otherwise drop the pair and answer yes.
@@ -19,8 +13,6 @@ extern "C" bool ocr_can_allocate(size_t byte_count) {
     std::free(block);
     return possible;
 }
-
-#ifdef __GLIBC__
 
 namespace {
 
@@ -40,10 +32,3 @@ extern "C" void ocr_keep_freed_memory(void) {
 extern "C" void ocr_release_spare_memory(void) {
     if (mallinfo2().fordblks > kept_byte_limit) malloc_trim(0);
 }
-
-#else
-
-extern "C" void ocr_keep_freed_memory(void) {}
-extern "C" void ocr_release_spare_memory(void) {}
-
-#endif

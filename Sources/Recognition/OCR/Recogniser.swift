@@ -54,13 +54,6 @@ package final class Recogniser {
             }
     }
 
-    /// Exit code of a process that ran out of memory after `exitWhenOutOfMemory`.
-    package static var outOfMemoryExitCode: Int32 { Int32(OCR_EXIT_OUT_OF_MEMORY) }
-
-    /// Makes the process exit with `outOfMemoryExitCode` when Tesseract cannot allocate: it would not be usable
-    /// afterwards. For worker processes, once, at their start.
-    package static func exitWhenOutOfMemory() { ocr_exit_when_out_of_memory() }
-
     /// Keeps memory that is freed for the next page, up to a limit. For worker processes, once, at their start.
     package static func keepFreedMemory() { ocr_keep_freed_memory() }
 
@@ -90,11 +83,6 @@ package final class Recogniser {
     /// The instruction set whose code Tesseract has chosen on this processor: "AVX512", "AVX2", "AVX", "SSE4.1", "NEON",
     /// "generic"; nil where it does not tell. Sums of other code differ in their last bits.
     package static var instructionSet: String? { ocr_instruction_set().map { String(cString: $0) } }
-
-    /// Loads the models of a specification, so that the first job finds them loaded (and before a sandbox closes).
-    ///
-    /// - Throws: `languageUnavailable`, `engineError`.
-    package func load(language: String) throws(Failure) { _ = try engine(for: language, in: tessdata) }
 
     /// Recognises the pages of an image file. The same bytes, language and profile give the same texts, whatever was
     /// recognised before.

@@ -1,10 +1,6 @@
 // Affine maps between the pictures of a page: as it is stored, as it is shown, and as it is recognised.
 
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Takes (u, v) to (a u + c v + x, b u + d v + y). In pixels, with y counting downward.
 package struct PageMap: Hashable, Sendable {

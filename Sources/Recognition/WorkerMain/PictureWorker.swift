@@ -15,10 +15,7 @@ package struct PictureWorker: WorkerRecogniser {
     package init() {}
 
     /// Call it in the worker process, before the sandbox closes.
-    package static func prepare() {
-        Recogniser.exitWhenOutOfMemory()
-        Recogniser.loadLibraries()
-    }
+    package static func prepare() { Recogniser.loadLibraries() }
 
     package mutating func recognise(
         image: UnsafeRawBufferPointer, request: WorkerRequest

@@ -39,7 +39,6 @@ package struct RecognitionWorker: WorkerRecogniser {
     ///
     /// - Returns: why the fast functions cannot be used; nil if they can be tried.
     package static func prepare(_ hello: WorkerHello) -> String? {
-        Recogniser.exitWhenOutOfMemory()
         Recogniser.keepFreedMemory()
         Recogniser.openDebugOutput()
         let reason: String? = hello.fastEngineOff ?? FastEngine.prepare()

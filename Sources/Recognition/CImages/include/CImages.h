@@ -71,10 +71,9 @@ void ocr_jpeg_examine_part(
     ocr_damage *damage);
 // A JPEG of which something is missing, as far as it goes.
 ocr_image *ocr_image_decode_damaged_jpeg(const uint8_t *bytes, size_t byte_count);
-// A sound PNG with the pixels of a damaged one, white where there are none; for `ocr_png_free`. Null if its header is damaged or
+// A sound PNG with the pixels of a damaged one, white where there are none; to be freed. Null if its header is damaged or
 // there is no memory.
 uint8_t *ocr_png_mended(const uint8_t *bytes, size_t byte_count, size_t *mended_count, ocr_damage *damage);
-void ocr_png_free(uint8_t *mended);
 // A WebP of which the end is missing, as far as it goes.
 ocr_image *ocr_image_decode_damaged_webp(const uint8_t *bytes, size_t byte_count, ocr_damage *damage);
 
@@ -152,6 +151,8 @@ bool ocr_image_is_two_valued(const ocr_image *image);
 ocr_image *ocr_image_prepared(const ocr_image *image, float scale);
 // A copy with one byte for each pixel, as `ocr_image_grey` makes it; null if out of memory.
 ocr_image *ocr_image_grey_copy(const ocr_image *image);
+// Writes `width` times `height` grey samples, row by row, scaling the image to that size. False if out of memory.
+bool ocr_image_grey_samples(ocr_image *image, int width, int height, uint8_t *samples);
 // The same pixels once more, to be freed on their own.
 ocr_image *ocr_image_shared(ocr_image *image);
 

@@ -19,13 +19,6 @@ extern "C" {
 
 // MARK: Memory
 
-// Exit code of a process whose C++ allocation failed after `ocr_exit_when_out_of_memory`.
-enum { OCR_EXIT_OUT_OF_MEMORY = 77 };
-
-// From now on a failed `operator new` ends the process with OCR_EXIT_OUT_OF_MEMORY. Meant for worker processes:
-// Tesseract does not survive a bad_alloc in a usable state.
-void ocr_exit_when_out_of_memory(void);
-
 // From now on memory that is freed is kept for the next page. Meant for worker processes.
 void ocr_keep_freed_memory(void);
 // Gives kept memory back to the system if it is more than an ordinary page needs.

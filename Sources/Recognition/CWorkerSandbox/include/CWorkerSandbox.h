@@ -83,7 +83,7 @@ int worker_change_address_space(int64_t byte_count);
 int worker_limit_cpu_from_now(uint64_t seconds);
 
 /// Makes a failed C++ allocation exit with WORKER_OUT_OF_MEMORY_STATUS instead of throwing through C and Swift frames.
-/// Returns 0, or -ENOSYS where no C++ runtime is linked.
+/// Tesseract would not be usable afterwards. Returns 0, or -ENOSYS where no C++ runtime is linked.
 int worker_install_new_handler(void);
 
 /// Enters the sandbox for good: no capabilities, no_new_privs, Landlock with read access beneath `readable` only, and

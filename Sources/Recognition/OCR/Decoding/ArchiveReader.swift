@@ -2,12 +2,7 @@
 
 import CArchive
 import ClusterModel
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Reads an archive over bytes that must outlive it.
 final class ArchiveReader {

@@ -57,10 +57,8 @@ struct DecodedPage: ~Copyable {
     /// page.
     mutating func setResolution(across: Double, down: Double) {
         guard let image else { return }
-        let credible =
-            Double(
-                ImageDecoder.credibleResolutions.lowerBound)...Double(
-                ImageDecoder.credibleResolutions.upperBound)
+        let whole: ClosedRange<Int> = ImageDecoder.credibleResolutions
+        let credible: ClosedRange<Double> = Double(whole.lowerBound)...Double(whole.upperBound)
         let isCredible = credible.contains(across.rounded()) && credible.contains(down.rounded())
         ocr_image_set_resolution(
             image, isCredible ? Int32(across.rounded()) : 0, isCredible ? Int32(down.rounded()) : 0)
@@ -114,10 +112,8 @@ struct DecodedPage: ~Copyable {
     mutating func enlarge(limits: RecognitionLimits) throws(Failure) { try resize(by: (2, 2), limits: limits) }
 
     private mutating func resize(by scale: (x: Float, y: Float), limits: RecognitionLimits) throws(Failure) {
-        do throws(Failure) {
-            try ImageHeader.checkSize(
-                width: Int(Float(width) * scale.x) + 1, height: Int(Float(height) * scale.y) + 1, limits: limits)
-        } catch {
+        let size = (width: Int(Float(width) * scale.x) + 1, height: Int(Float(height) * scale.y) + 1)
+        guard (try? ImageHeader.checkSize(width: size.width, height: size.height, limits: limits)) != nil else {
             return
         }
         let before = (width: Double(width), height: Double(height))
@@ -200,7 +196,4 @@ struct DecodedPage: ~Copyable {
     }
 
     private static var noMemory: Failure { Failure(.outOfMemory, "no memory to turn the page") }
-
-    /// 0xRRGGBB of one pixel.
-    func pixel(_ x: Int, _ y: Int) -> UInt32 { image.map { ocr_image_pixel($0, Int32(x), Int32(y)) } ?? 0 }
 }

@@ -3,6 +3,7 @@
 
 import CTesseract
 import ClusterModel
+import Glibc
 
 extension ImageDecoder {
     /// What a decoder made of bytes, and what it said first.
@@ -143,7 +144,7 @@ extension ImageDecoder {
             var count = 0
             let start = source.baseAddress?.assumingMemoryBound(to: UInt8.self)
             guard let repaired = damage.examine({ ocr_png_mended(start, source.count, &count, $0) }) else { return nil }
-            defer { ocr_png_free(repaired) }
+            defer { free(repaired) }
             return Self.attempt(UnsafeRawBufferPointer(start: repaired, count: count)) { ocr_image_decode($0, $1) }
                 .image
         case .webp:

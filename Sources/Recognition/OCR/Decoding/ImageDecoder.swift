@@ -136,10 +136,7 @@ struct ImageDecoder {
     }
 
     /// Whether the file, if it is one image, says that it is to be mirrored as well as turned.
-    var isMirrored: Bool {
-        guard case .single(let header) = plan else { return false }
-        return header.orientation.isMirrored
-    }
+    var isMirrored: Bool { header?.orientation.isMirrored ?? false }
 
     /// Pages of the file.
     let pageCount: Int

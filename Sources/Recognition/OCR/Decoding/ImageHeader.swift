@@ -10,23 +10,12 @@ struct ImageHeader: Hashable, Sendable {
     /// Depth to which it is decoded: 1, 2, 4, 8, 16 or 32.
     var decodedBitsPerPixel: Int
     /// Bytes that the decoder needs besides the decoded pixels.
-    var decoderByteCount: Int
-    var orientation: Orientation
+    var decoderByteCount: Int = 0
+    var orientation: Orientation = .upright
     /// Whether further images follow the one that is read.
     var hasMoreImages = false
     /// What about the image explains that no decoder takes it; nil where that is rather damage.
     var unsupportedKind: String?
-
-    init(
-        width: Int, height: Int, decodedBitsPerPixel: Int, decoderByteCount: Int = 0,
-        orientation: Orientation = .upright
-    ) {
-        self.width = width
-        self.height = height
-        self.decodedBitsPerPixel = decodedBitsPerPixel
-        self.decoderByteCount = decoderByteCount
-        self.orientation = orientation
-    }
 
     /// Reads the header of a format that leptonica decodes, other than TIFF.
     ///

@@ -10,7 +10,9 @@ struct Orientation: Hashable, Sendable {
     var isMirrored: Bool
 
     static let upright = Orientation(quarterTurns: 0, isMirrored: false)
+}
 
+extension Orientation {
     /// From the value of tag 274; anything but 2...8 is upright.
     init(tagValue: Int) {
         switch tagValue {
@@ -23,11 +25,6 @@ struct Orientation: Hashable, Sendable {
         case 8: self.init(quarterTurns: 3, isMirrored: false)
         default: self.init(quarterTurns: 0, isMirrored: false)
         }
-    }
-
-    init(quarterTurns: Int, isMirrored: Bool) {
-        self.quarterTurns = quarterTurns
-        self.isMirrored = isMirrored
     }
 
     /// From an EXIF block: a small TIFF, with or without "Exif\0\0" before it. Upright if it says nothing.

@@ -2,13 +2,8 @@
 
 import ClusterModel
 import Crypto
+import Glibc
 import SystemSupport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A directory with ONNX Runtime and a PP-OCR recognition model, as it was when this value was made.
 package struct LineModelFiles: Hashable, Sendable {

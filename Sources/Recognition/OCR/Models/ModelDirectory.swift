@@ -2,13 +2,8 @@
 
 import ClusterModel
 import Crypto
+import Glibc
 import SystemSupport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A state of a model's file.
 package struct ModelFileInfo: Hashable, Sendable {
@@ -246,13 +241,8 @@ package enum ModelDirectory {
 
     /// Names of the models in a directory, and in so many levels of folders below it, sorted.
     private static func models(in directory: String, depth: Int = 0) -> [String] {
-        guard let stream = opendir(directory) else { return [] }
-        defer { closedir(stream) }
         var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                pointer.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
+        for name in (try? Files.names(in: directory)) ?? [] {
             if name.hasSuffix(suffix), name.utf8.count > suffix.utf8.count {
                 names.append(String(name.dropLast(suffix.count)))
             } else if depth > 0, !name.hasPrefix(".") {

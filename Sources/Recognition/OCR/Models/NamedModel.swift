@@ -24,17 +24,19 @@ package struct NamedModel: Hashable, Sendable {
 
     /// Whether most of some letters are in its script. Fraktur and roman type share their letters.
     package func fits(_ letters: [Unicode.Scalar]) -> Bool {
-        let scripts: [String] = Self.unicodeScripts[properties.script] ?? [properties.script.uppercased()]
-        let count: Int = letters.count { letter in
-            scripts.contains(letter.isASCII ? "LATIN" : String(letter.properties.name?.prefix { $0 != " " } ?? ""))
-        }
-        return !letters.isEmpty && 2 * count >= letters.count
+        !letters.isEmpty && 2 * letters.count(where: isOfScript) >= letters.count
+    }
+
+    /// Whether a letter belongs to the script that the model reads.
+    func isOfScript(of letter: Unicode.Scalar) -> Bool {
+        let name = letter.isASCII ? "LATIN" : letter.properties.name ?? ""
+        return (Self.letterNames[properties.script] ?? [properties.script.uppercased()]).contains(where: name.hasPrefix)
     }
 
     /// The first words of the Unicode names of a script's letters, where they are not the script's name.
-    private static let unicodeScripts: [String: [String]] = [
+    private static let letterNames: [String: [String]] = [
         "Canadian_Aboriginal": ["CANADIAN"], "Fraktur": ["LATIN"], "Han": ["CJK"],
-        "Japanese": ["CJK", "HIRAGANA", "KATAKANA", "KATAKANA-HIRAGANA"], "Korean": ["HANGUL"],
+        "Japanese": ["CJK", "HIRAGANA", "KATAKANA"], "Korean": ["HANGUL"],
     ]
 }
 

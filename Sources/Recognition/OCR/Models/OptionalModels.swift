@@ -1,13 +1,8 @@
 // Where the models are that `node models install` adds. Every query checks the disk again, so that a running node
 // finds what was installed after its start.
 
+import Glibc
 import SystemSupport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The line model and tessdata_best of this machine.
 package struct OptionalModels: Sendable {

@@ -17,7 +17,7 @@ extension PageResult {
 /// The pixels of a page, kept while Tesseract uses its own.
 final class OriginalPage {
     /// High, so that artefacts do not blur small print.
-    private static let jpegQuality: Int32 = 90
+    static let jpegQuality: Int32 = 90
 
     private let image: OpaquePointer
     private let picture: ocr_picture
@@ -35,11 +35,11 @@ final class OriginalPage {
     ///
     /// - Parameter sidePixels: 0 gives a PNG of full size. Otherwise the longer side is reduced to this, and the file is a JPEG
     ///   unless the page is bitonal and keeps its size.
-    func encoded(sidePixels: Int) -> [UInt8]? {
+    func encoded(sidePixels: Int, jpegQuality: Int32 = OriginalPage.jpegQuality) -> [UInt8]? {
         var count = 0
         let bytes: UnsafeMutablePointer<UInt8>? =
             sidePixels > 0
-            ? ocr_picture_encoded(image, picture, Int32(clamping: sidePixels), Self.jpegQuality, &count)
+            ? ocr_picture_encoded(image, picture, Int32(clamping: sidePixels), jpegQuality, &count)
             : ocr_image_png(image, Limits.pagePictureByteCount, &count)
         guard let bytes else { return nil }
         defer { ocr_picture_free(bytes) }

@@ -5,7 +5,8 @@ import ClusterModel
 
 package enum PagePicture {
     /// Longer side of a picture that is made: small print can be read on it.
-    private static let sidePixels: Int32 = 3_600
+    private static let sidePixels: Int = 3_600
+    private static let noMemory = Failure(.outOfMemory, "no memory for a picture of the page")
     private static let jpegQuality: Int32 = 80
     /// Files that are larger are made smaller, though a browser would show them.
     private static let keptByteCount = 8 << 20
@@ -25,12 +26,10 @@ package enum PagePicture {
         pageBegins(number)
         var page = try decoder.decode(page: number)
         try page.turn(quarterTurns: (4 - page.rotationDegrees / 90) % 4)
-        var byteCount = 0
-        guard let bytes = ocr_picture_encoded(page.image, page.picture, sidePixels, jpegQuality, &byteCount) else {
-            throw Failure(.outOfMemory, "no memory for a picture of the page")
+        guard let bytes = OriginalPage(page)?.encoded(sidePixels: sidePixels, jpegQuality: jpegQuality) else {
+            throw noMemory
         }
-        defer { ocr_picture_free(bytes) }
-        return Array(UnsafeBufferPointer(start: bytes, count: byteCount))
+        return bytes
     }
 
     /// The first of `pages` as a job with the standard options sends it to a fallback engine.
@@ -44,9 +43,7 @@ package enum PagePicture {
         let number: Int = decoder.pageNumbers.lowerBound
         pageBegins(number)
         let page: DecodedPage = try decoder.decode(page: number)
-        guard let bytes = OriginalPage(page)?.encoded(sidePixels: sidePixels) else {
-            throw Failure(.outOfMemory, "no memory for a picture of the page")
-        }
+        guard let bytes = OriginalPage(page)?.encoded(sidePixels: sidePixels) else { throw noMemory }
         return bytes
     }
 
@@ -62,7 +59,7 @@ package enum PagePicture {
         for _ in 0..<3 where page.rotationDegrees != result.rotationDegrees { try page.turn(quarterTurns: 1) }
         var samples = [UInt8](repeating: 0, count: result.width * result.height)
         guard ocr_image_grey_samples(page.image, Int32(result.width), Int32(result.height), &samples) else {
-            throw Failure(.outOfMemory, "no memory for a picture of the page")
+            throw noMemory
         }
         return samples
     }

@@ -18,17 +18,4 @@ package struct Recognition: Hashable, Sendable {
     package var outputs: [OutputBody]
     /// Digest of all the models among which the language was chosen; nil where it was named.
     package var candidates: String?
-
-    package init(
-        pages: [PageResult], pageCount: Int, sourceSHA256: [UInt8], engine: String, models: String,
-        outputs: [OutputBody] = [], candidates: String? = nil
-    ) {
-        self.pages = pages
-        self.pageCount = pageCount
-        self.sourceSHA256 = sourceSHA256
-        self.engine = engine
-        self.models = models
-        self.outputs = outputs
-        self.candidates = candidates
-    }
 }

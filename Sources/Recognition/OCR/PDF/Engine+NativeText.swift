@@ -35,20 +35,6 @@ extension Engine {
     }
 }
 
-extension NamedModel {
-    /// The first words of the Unicode names of a script's letters, where they are not the script's own name.
-    private static let letterNames: [String: [String]] = [
-        "Canadian_Aboriginal": ["CANADIAN"], "Fraktur": ["LATIN"], "Han": ["CJK"],
-        "Japanese": ["CJK", "HIRAGANA", "KATAKANA"], "Korean": ["HANGUL"],
-    ]
-
-    /// Whether a letter belongs to the script that the model reads.
-    func isOfScript(of letter: Unicode.Scalar) -> Bool {
-        let name = letter.isASCII ? "LATIN" : letter.properties.name ?? ""
-        return (Self.letterNames[properties.script] ?? [properties.script.uppercased()]).contains(where: name.hasPrefix)
-    }
-}
-
 extension Recogniser {
     /// Letters at the beginning of a text that decide its script.
     private static let scriptSampleCount: Int = 200

@@ -143,7 +143,7 @@ extension Recogniser {
     {
         let engine: Engine = try engine(for: language, in: directory)
         do {
-            return try engine.read([line], deadline: deadline)
+            return try engine.read(line, deadline: deadline)
         } catch {
             forget(engine)
             throw error

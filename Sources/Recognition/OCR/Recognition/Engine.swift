@@ -2,13 +2,8 @@
 
 import CTesseract
 import ClusterModel
+import Glibc
 import PageModel
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// What `--user-words` and `--user-patterns` add to the dictionary of an engine.
 struct WordLists: Hashable {
@@ -225,28 +220,18 @@ final class Engine {
         }
     }
 
-    /// Reads some lines of a page.
+    /// Reads a line of a page.
     ///
     /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
-    func read(_ lines: [LineImage], deadline: ProcessorClock.Instant) throws(Failure) -> LineReading {
-        var sum = LineReading()
-        for line in lines {
-            var reading = ocr_reading()
-            defer { free(reading.text) }
-            try readSample(deadline: deadline) { ocr_engine_read_line($0, line.image, $1, &reading) }
-            sum.text += reading.text.map { String(cString: $0) + "\n" } ?? ""
-            sum.letters += reading.letters
-            sum.knownLetters += reading.known_letters
-        }
-        return sum
-    }
-
-    /// Calls `body` with the handle and the milliseconds that are left, to read a small part of a page.
-    ///
-    /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
-    func readSample(deadline: ProcessorClock.Instant, _ body: (OpaquePointer, Int32) -> ocr_status) throws(Failure) {
-        switch body(handle, Self.milliseconds(ProcessorClock.now.duration(to: deadline))) {
-        case OCR_STATUS_DONE: break
+    func read(_ line: LineImage, deadline: ProcessorClock.Instant) throws(Failure) -> LineReading {
+        var reading = ocr_reading()
+        defer { free(reading.text) }
+        let milliseconds: Int32 = Self.milliseconds(ProcessorClock.now.duration(to: deadline))
+        switch ocr_engine_read_line(handle, line.image, milliseconds, &reading) {
+        case OCR_STATUS_DONE:
+            return LineReading(
+                text: String(cString: reading.text) + "\n", letters: reading.letters,
+                knownLetters: reading.known_letters)
         case OCR_STATUS_TIMEOUT:
             throw Failure(
                 .timeout, "finding out how to recognise the page took too much processor time ([limits] page_timeout)")
@@ -259,9 +244,7 @@ final class Engine {
     private static let libraryMode = 6
 
     private static func milliseconds(_ duration: Duration) -> Int32 {
-        let (seconds, attoseconds) = duration.components
-        // Bounded first: a day is as good as for ever, and the sum cannot overflow.
-        let bounded = min(max(seconds, 0), 86_400)
-        return max(Int32(bounded * 1_000 + attoseconds / 1_000_000_000_000_000), 1)
+        // A day is as good as for ever.
+        Int32(min(max(duration.nanoseconds / 1_000_000, 1), 86_400_000))
     }
 }

@@ -371,11 +371,6 @@ extension Recogniser {
 
     private func canEnlarge(_ page: borrowing DecodedPage, _ limits: RecognitionLimits) -> Bool {
         let (width, height) = (page.width * Int(Rules.enlargement), page.height * Int(Rules.enlargement))
-        do throws(Failure) {
-            try ImageHeader.checkSize(width: width, height: height, limits: limits)
-            return true
-        } catch {
-            return false
-        }
+        return (try? ImageHeader.checkSize(width: width, height: height, limits: limits)) != nil
     }
 }
