@@ -39,7 +39,7 @@ struct FixedAnswers: Answers {
         }
         return BatchAnswer(detail, failures: FailureSummary(), confidences: [])
     }
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
+    func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
         async throws(OperationError) -> Download
     {
         let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)
@@ -65,6 +65,7 @@ struct FixedAnswers: Answers {
         UploadOptions(languages: [], defaultLanguage: "eng", qualities: [], defaultQuality: "plain", outputs: [])
     }
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer { SearchAnswer(hits: []) }
+    func explain(_ error: any Error) -> OperationError { error as? OperationError ?? OperationError("\(error)") }
     func node(_ name: String) async throws(OperationError) -> NodeAnswer {
         NodeAnswer(NodeStatus())
     }

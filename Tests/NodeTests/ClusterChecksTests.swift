@@ -4,6 +4,7 @@ import ClusterModel
 import ClusterConfiguration
 import Foundation
 import Glibc
+import NodeCluster
 @testable import Operations
 import Reports
 import TestHarness
@@ -16,8 +17,8 @@ import Wire
 private struct ScriptedSeeds: SeedProbe {
     struct Unknown: Error, CustomStringConvertible { let description = "the name is not known" }
 
-    let streams: [UInt16: ProbeAnswer]
-    let datagrams: [UInt16: ProbeAnswer]
+    let streams: [UInt16: ProbeOutcome]
+    let datagrams: [UInt16: ProbeOutcome]
 
     /// "a:1,2" has two addresses, told apart by their ports.
     func addresses(of seed: String) async throws -> [Endpoint] {
@@ -25,8 +26,8 @@ private struct ScriptedSeeds: SeedProbe {
         return seed.split(separator: ":")[1].split(separator: ",").compactMap { UInt16($0) }
             .map { Endpoint(ipv4: 0x0A00_0001, port: $0) }
     }
-    func datagram(to endpoint: Endpoint) async -> ProbeAnswer { datagrams[endpoint.port] ?? .silent }
-    func stream(to endpoint: Endpoint) async -> ProbeAnswer { streams[endpoint.port] ?? .silent }
+    func datagram(to endpoint: Endpoint) async -> ProbeOutcome { datagrams[endpoint.port] ?? .silent }
+    func stream(to endpoint: Endpoint) async -> ProbeOutcome { streams[endpoint.port] ?? .silent }
 }
 
 @Suite(.computes) struct ClusterChecksTests {
@@ -38,7 +39,7 @@ private struct ScriptedSeeds: SeedProbe {
     }
 
     @Test func `each seed is judged over TCP and UDP apart`() async {
-        let fast = ProbeAnswer.answered(.milliseconds(3))
+        let fast = ProbeOutcome.answered(.milliseconds(3))
         let probe = ScriptedSeeds(
             streams: [1: fast, 2: fast, 4: .refused("the key is another one"), 5: fast, 7: .silent],
             datagrams: [1: fast, 3: fast, 5: fast])

@@ -48,11 +48,7 @@ final class MemoryBudget: @unchecked Sendable {
     init(limit: Int) { self.limit = limit }
 
     /// The number of bytes that are granted now, and the most that were ever granted at once.
-    var metrics: (held: Int, peak: Int) {
-        condition.lock()
-        defer { condition.unlock() }
-        return (held, peak)
-    }
+    var metrics: (held: Int, peak: Int) { condition.withLock { (held, peak) } }
 
     /// Waits for memory. Nil when the ticket was cancelled.
     ///
@@ -101,18 +97,10 @@ final class MemoryBudget: @unchecked Sendable {
     }
 
     /// Nobody waits for the ticket any more.
-    func forget(_ ticket: FetchTicket) {
-        condition.lock()
-        urgent.remove(ticket.sequence)
-        condition.unlock()
-    }
+    func forget(_ ticket: FetchTicket) { condition.withLock { _ = urgent.remove(ticket.sequence) } }
 
     /// Wakes all waiters, so that they check the budget and try to make room again: something may be evictable now.
-    func wake() {
-        condition.lock()
-        condition.broadcast()
-        condition.unlock()
-    }
+    func wake() { condition.withLock { condition.broadcast() } }
 
     fileprivate func giveBack(_ byteCount: Int) {
         condition.lock()

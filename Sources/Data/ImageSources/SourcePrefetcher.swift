@@ -154,7 +154,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     /// Returns the prefetcher's statistics, including waits in progress and the memory held now. Drops expired images
     /// first.
     package func metrics() -> PrefetchStatistics {
-        forgetExpired()
+        condition.withLock { kept.removeExpired(at: self.now()) }
         let memory = budget.metrics
         condition.lock()
         defer { condition.unlock() }
@@ -167,17 +167,11 @@ package final class SourcePrefetcher: @unchecked Sendable {
     }
 
     /// The number of images that are prefetched, or being prefetched, for assignments that have not taken them yet.
-    var prefetchingCount: Int {
-        condition.lock()
-        defer { condition.unlock() }
-        return aheadCount
-    }
+    var prefetchingCount: Int { condition.withLock { aheadCount } }
 
     /// The number of prefetched images that are ready for assignments that have not taken them yet.
     var readyCount: Int {
-        condition.lock()
-        defer { condition.unlock() }
-        return entries.values.count { if case .ready = $0.phase { true } else { false } }
+        condition.withLock { entries.values.count { if case .ready = $0.phase { true } else { false } } }
     }
 
     // MARK: What slots are given
@@ -223,12 +217,6 @@ package final class SourcePrefetcher: @unchecked Sendable {
         entry?.ticket.cancellation.cancel()
         // Whoever waits for memory can have this now.
         if isKept { budget.wake() }
-    }
-
-    private func forgetExpired() {
-        condition.lock()
-        kept.removeExpired(at: now())
-        condition.unlock()
     }
 
     /// The source of an assignment that a slot takes up now: what was fetched ahead, or is being fetched, or is fetched

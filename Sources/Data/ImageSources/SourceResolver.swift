@@ -241,10 +241,7 @@ package struct SourceResolver: Sendable {
         if let copy = spool?.open(first.key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {
             return ResolvedSource(copy, way: .spooled)
         }
-        guard first.isOrigin,
-            case .success(let file) = FileSource.openFile(specification.source, maximumBytes: maximumBytes),
-            file.facts.fingerprint == specification.fingerprint
-        else { return nil }
+        guard first.isOrigin, let file = openSubmitted(specification) else { return nil }
         return ResolvedSource(file, way: .shared)
     }
 
@@ -294,16 +291,19 @@ package struct SourceResolver: Sendable {
 
     // MARK: The same path here
 
+    /// The file at the same path, if it has the size and time that were submitted.
+    private func openSubmitted(_ specification: JobSpecification) -> OpenFile? {
+        let file = try? FileSource.openFile(specification.source, maximumBytes: maximumBytes).get()
+        return file?.facts.fingerprint == specification.fingerprint ? file : nil
+    }
+
     /// The file at the same path, if it is the one of the origin. A directory that was not proven to be shared yet is
     /// compared by asking the origin.
     func openShared(
         _ key: JobKey, _ specification: JobSpecification, origin: NodeID, cancellation: SourceCancellation
     ) -> OpenFile? {
         let source = specification.source
-        guard let fingerprint = specification.fingerprint,
-            case .success(let file) = FileSource.openFile(source, maximumBytes: maximumBytes),
-            file.facts.fingerprint == fingerprint
-        else { return nil }
+        guard let file = openSubmitted(specification) else { return nil }
         let directory = SharedDirectories.Directory(of: source, facts: file.facts, other: origin)
         switch directories.status(directory) {
         case .shared: return file
@@ -325,9 +325,7 @@ package struct SourceResolver: Sendable {
 
     /// The file at the same path where its directory is proven to be shared with the origin; asks nobody.
     func openProven(_ specification: JobSpecification, origin: NodeID) -> OpenFile? {
-        guard case .success(let file) = FileSource.openFile(specification.source, maximumBytes: maximumBytes),
-            file.facts.fingerprint == specification.fingerprint
-        else { return nil }
+        guard let file = openSubmitted(specification) else { return nil }
         let directory = SharedDirectories.Directory(of: specification.source, facts: file.facts, other: origin)
         return directories.status(directory) == .shared ? file : nil
     }

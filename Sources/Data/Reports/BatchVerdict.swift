@@ -44,7 +44,7 @@ package struct BatchVerdict: Sendable {
             (notRelabelled, "not relabelled"),
         ]
         let parts = kinds.filter { $0.count > 0 }.map {
-            "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") \($0.name)"
+            "\(HumanText.count($0.count, "job")) \($0.name)"
         }
         return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }

@@ -17,7 +17,7 @@ package enum LowConfidencePages {
     {
         guard count > 0 else { return nil }
         let limit = Int(PageThreshold.review.limit)
-        let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
+        let pages = HumanText.count(count, "page")
         let note: String =
             "\(isComplete ? "" : "at least ")\(pages) to review for over \(100 - limit)% estimated word errors"
         guard isListed else { return note }

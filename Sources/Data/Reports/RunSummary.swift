@@ -7,8 +7,7 @@ import Results
 package struct RunSummary: Sendable {
     /// Failures of one reason.
     private struct Group {
-        var count: UInt64 = 0
-        var sources: [String] = []
+        var sources = NameSample(nameLimit: namedSourceCount)
         var areRejected = true
     }
 
@@ -76,15 +75,11 @@ package struct RunSummary: Sendable {
             failed += 1
             let code: String = record.failure?.code.name ?? ""
             var group = failures[code] ?? Group()
-            group.count += 1
             group.areRejected = group.areRejected && record.isRejected
-            if group.sources.count < Self.namedSourceCount {
-                let source = HumanText.printable(record.source.text)
-                let detail = HumanText.printable(record.failure?.detail ?? "")
-                // Some reasons name the file themselves.
-                group.sources.append(
-                    detail.isEmpty ? source : detail.contains(source) ? detail : "\(source) (\(detail))")
-            }
+            let source = HumanText.printable(record.source.text)
+            let detail = HumanText.printable(record.failure?.detail ?? "")
+            // Some reasons name the file themselves.
+            group.sources.add(detail.isEmpty ? source : detail.contains(source) ? detail : "\(source) (\(detail))")
             failures[code] = group
         case .pending: pending += 1
         }
@@ -147,15 +142,14 @@ package struct RunSummary: Sendable {
 
     /// Lines for a person: each reason for failures with its fix and some files, then the damaged pages.
     package var problems: [String] {
-        let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+        let groups = failures.sorted { ($1.value.sources.count, $0.key) < ($0.value.sources.count, $1.key) }
         let lines = groups.flatMap { name, group in
             let fix =
                 group.areRejected
                 ? "correct the input and rerun the command"
-                : Failure.Code(name: name)?.fix(for: group.sources.joined())
-            let more = group.count - UInt64(group.sources.count)
-            return ["\(HumanText.count(group.count)) \(name)" + (fix.map { " → \($0)" } ?? "")]
-                + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
+                : Failure.Code(name: name)?.fix(for: group.sources.names.joined())
+            return group.sources.lines(
+                under: "\(HumanText.count(UInt64(group.sources.count))) \(name)" + (fix.map { " → \($0)" } ?? ""))
         }
         return lines + damage.notes
     }
@@ -172,7 +166,7 @@ package struct RunSummary: Sendable {
         let named: [String] = worstFirst.prefix(Self.namedPageCount).map { source, page, _ in
             "  \(HumanText.printable(source.text)) page \(page.number): accuracy \(page.accuracy)%, \(page.text(after: quality))"
         }
-        let heading: String = "to review: \(HumanText.count(UInt64(count))) page\(count == 1 ? "" : "s")"
+        let heading: String = "to review: \(HumanText.count(count, "page"))"
         let more: String = "  … and \(HumanText.count(UInt64(count - named.count))) more"
         return lines + [heading + (reviewListName.map { ", listed in \(HumanText.printable($0))" } ?? "")] + named
             + (count > named.count ? [more + (reviewListName == nil ? " (--to DIR lists them all)" : "")] : [])
@@ -180,17 +174,14 @@ package struct RunSummary: Sendable {
 
     /// Members of the JSON document.
     package var members: [(String, JSONValue)] {
-        [
+        let reasons: [JSONValue] = failures.sorted { $0.key < $1.key }.map {
+            .object([("reason", .text($0.key)), ("jobs", JSONValue($0.value.sources.count))])
+        }
+        return [
             ("done", .unsigned(done)), ("failed", .unsigned(failed)), ("cancelled", .unsigned(cancelled)),
             ("pending", .unsigned(pending)), ("recognised", .unsigned(recognised)), ("reused", .unsigned(reused)),
             ("unchanged", .unsigned(unchanged)),
-            (
-                "failures",
-                .array(
-                    failures.sorted { $0.key < $1.key }.map {
-                        .object([("reason", .text($0.key)), ("jobs", .unsigned($0.value.count))])
-                    })
-            ),
+            ("failures", .array(reasons)),
             ("poor_pages", JSONValue(lowConfidencePages)), ("accuracy", JSONValue(accuracy)),
             ("other_language_pages", .unsigned(otherLanguagePages)),
             ("unread_handwriting_pages", .unsigned(handwrittenPages)),

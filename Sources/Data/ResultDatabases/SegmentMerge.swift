@@ -4,7 +4,6 @@
 // folder takes about as much as the segments do. A job is known by its source and pages: a cluster that resumed the batch may
 // have had other keys.
 
-internal import CCompression
 import ClusterModel
 internal import Glibc
 import Results
@@ -88,7 +87,7 @@ package final class SegmentMerge {
     private func take(_ line: [UInt8]) throws(ExportError) {
         let sortKey = try SegmentSortKey(line)
         guard let rank = sortKey.rank else { throw ExportError("the line of job \(sortKey.job) is damaged") }
-        let packed: [UInt8] = Self.pack(line)
+        let packed: [UInt8] = Zstandard.pack(line)
         lineCount += 1
         let reference = SourceReference(text: sortKey.source)
         let source = order.key(of: reference.bytes)
@@ -211,21 +210,10 @@ package final class SegmentMerge {
         }
     }
 
-    static func pack(_ line: [UInt8]) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: zstandard_bound(line.count)) { buffer, count in
-            count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
-        }
-    }
-
     static func unpack(_ packed: [UInt8]) throws(ExportError) -> [UInt8] {
-        let size = Int(zstandard_declared_size(packed, packed.count))
-        guard (0...Limits.segmentLineByteCount).contains(size) else { throw ExportError("a sorted line is damaged") }
-        var isSound = false
-        let line = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-            isSound = zstandard_unpack(packed, packed.count, buffer.baseAddress, size) == 0
-            count = isSound ? size : 0
+        guard let line = Zstandard.unpack(packed, sizes: 0...Limits.segmentLineByteCount) else {
+            throw ExportError("a sorted line is damaged")
         }
-        guard isSound else { throw ExportError("a sorted line is damaged") }
         return line
     }
 }

@@ -185,7 +185,7 @@ package final class TextIndex: @unchecked Sendable {
         switch contents {
         case .document(let record):
             let line: [UInt8] = SegmentRecord(record: record.withoutOutputs, epoch: 0, digest: nil).line
-            rows.append(Row(record: record, rank: [0], packedLine: SegmentMerge.pack(line)))
+            rows.append(Row(record: record, rank: [0], packedLine: Zstandard.pack(line)))
         case .segment(let bytes):
             let reader = try SegmentReader()
             try reader.read(bytes) { line throws(ExportError) in
@@ -194,7 +194,7 @@ package final class TextIndex: @unchecked Sendable {
                 guard key.readingsEpoch == nil else { return }
                 var read = try SegmentRecord(line: line)
                 read.record = read.record.withoutOutputs
-                rows.append(Row(record: read.record, rank: rank, packedLine: SegmentMerge.pack(read.line)))
+                rows.append(Row(record: read.record, rank: rank, packedLine: Zstandard.pack(read.line)))
             }
             try reader.finish()
         }

@@ -4,28 +4,11 @@ import ClusterModel
 
 /// Counts such pages and names the first of each kind. Memory does not grow with their number.
 package struct DamageTally: Sendable {
-    private struct Group {
-        var count = 0
-        var names: [String] = []
-
-        mutating func add(_ name: String) {
-            count += 1
-            if names.count < DamageTally.namedCount { names.append("  " + HumanText.printable(name)) }
-        }
-
-        func lines(_ what: String) -> [String] {
-            guard count > 0 else { return [] }
-            let more = count > names.count ? ["  … and \(HumanText.count(UInt64(count - names.count))) more"] : []
-            return ["\(DamageTally.pages(count)) \(what)"] + names + more
-        }
-    }
-
-    private static let namedCount = 10
-    private var unread = Group()
-    private var readInPart = Group()
-    private var wordless = Group()
-    private var partlyRead = Group()
-    private var remarks = Group()
+    private var unread = NameSample()
+    private var readInPart = NameSample()
+    private var wordless = NameSample()
+    private var partlyRead = NameSample()
+    private var remarks = NameSample()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
     /// Of images with existing OCR.
@@ -58,18 +41,18 @@ package struct DamageTally: Sendable {
     /// Lines for a person, the worst first.
     package var notes: [String] {
         let fix = fixes.isEmpty ? "" : " → " + fixes.sorted().joined(separator: "; ")
-        return unread.lines("not read\(fix)") + readInPart.lines("damaged: text may be missing")
-            + remarks.lines("with a remark")
+        return [(unread, "not read\(fix)"), (readInPart, "damaged: text may be missing"), (remarks, "with a remark")]
+            .flatMap { group, what in group.lines(under: "\(Self.pages(group.count)) \(what)") }
     }
 
     /// One line for each page that is named, for a caller without a screen.
     package var warnings: [String] {
-        let groups: [(Group, String)] = [
+        let groups: [(NameSample, String)] = [
             (unread, "not read"), (readInPart, "damaged"), (partlyRead, "large unrecognised areas"),
             (wordless, "not blank, but no text recognised"), (remarks, "remark"),
         ]
         return groups.flatMap { group, what in
-            group.lines(what).dropFirst().map { "\(what): \($0.drop { $0 == " " })" }
+            group.lines(under: what).dropFirst().map { "\(what): \($0.drop { $0 == " " })" }
         }
     }
 
@@ -106,9 +89,7 @@ package struct DamageTally: Sendable {
         return parts.isEmpty ? nil : parts.map { "\(pages($0.0)) \($0.1)" }.joined(separator: ", ")
     }
 
-    private static func pages(_ count: Int) -> String {
-        "\(HumanText.count(UInt64(count))) page\(count == 1 ? "" : "s")"
-    }
+    private static func pages(_ count: Int) -> String { HumanText.count(count, "page") }
 }
 
 extension Failure.Code {

@@ -171,10 +171,7 @@ final class DocumentFile {
         try begin()
         assembled = pdf
         guard let path = pdf.path else { return }
-        let source: CInt = CPath.with(path) { open($0, O_RDONLY | O_CLOEXEC) }
-        guard source >= 0 else { throw .system("a temporary PDF cannot be read") }
-        defer { Glibc.close(source) }
-        try FileDescriptor.readPieces(of: source, "a temporary PDF") { piece throws(ExportError) in try write(piece) }
+        try FileDescriptor.readPieces(of: path, "a temporary PDF", write)
     }
 
     private func begin() throws(ExportError) {
@@ -242,6 +239,15 @@ final class DocumentFile {
 }
 
 enum FileDigest {
+    /// Size and SHA-256 of a file, by its path in an open folder.
+    static func of(_ path: [UInt8], in folder: CInt = AT_FDCWD, _ name: String = "what was written") throws(ExportError)
+        -> StreamDigest
+    {
+        var digest = StreamDigest()
+        try FileDescriptor.readPieces(of: path, in: folder, name) { piece throws(ExportError) in digest.update(piece) }
+        return digest
+    }
+
     /// Size and SHA-256 of an open file, from where it stands to its end.
     static func of(_ descriptor: CInt) throws(ExportError) -> StreamDigest {
         var digest = StreamDigest()

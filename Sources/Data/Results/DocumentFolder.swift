@@ -113,7 +113,7 @@ package final class DocumentFolder {
     package func beginPass() {
         documents.drop()
         models = nil
-        (statuses, current, joined, lacksSources, report.conflicts) = ([:], [], [:], false, FolderReport.Sample())
+        (statuses, current, joined, lacksSources, report.conflicts) = ([:], [], [:], false, NameSample())
     }
 
     /// Takes the next row of a pass, in the order of an export.
@@ -257,10 +257,7 @@ package final class DocumentFolder {
 
     /// Nil where there is no regular file to read.
     private static func digest(of name: [UInt8], in folder: CInt) -> UInt64? {
-        let file = CPath.with(name) { openat(folder, $0, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) }
-        guard file >= 0 else { return nil }
-        defer { close(file) }
-        return try? FileDigest.of(file).prefix
+        try? FileDigest.of(name, in: folder).prefix
     }
 
     /// Installs all finished documents of a source in the output folder.
@@ -284,10 +281,9 @@ package final class DocumentFolder {
         let whole: String = text(Array(name.utf8))
         guard let bytes = models?.pages.bytes, !bytes.isEmpty, (try? Files.read(whole, upTo: bytes.count + 1)) != bytes
         else { return }
-        let file: CInt = openat(finished.folder, "models", O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
-        guard file >= 0 else { throw .system("\(whole) cannot be written") }
-        defer { close(file) }
-        try OutputFile.writeAll(bytes, to: file, name: Array(whole.utf8))
+        try FileDescriptor.create("models", in: finished.folder, name: whole) { file throws(ExportError) in
+            try OutputFile.writeAll(bytes, to: file, name: Array(whole.utf8))
+        }
         try move("models", of: finished, toHidden: name)
     }
 

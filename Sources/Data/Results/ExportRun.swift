@@ -129,10 +129,8 @@ package final class ExportRun {
     }
 
     private func copy(_ path: [UInt8]) throws(ExportError) {
-        guard let file = try? FileDescriptor.open(bytes: path) else { throw .system("the database cannot be read") }
-        defer { file.release() }
         let target: any ByteOutput = if let output { output } else { try OutputFile(path: nil) }
-        try FileDescriptor.readPieces(of: file.rawValue, "the database", target.write)
+        try FileDescriptor.readPieces(of: path, "the database", target.write)
         try target.finish()
     }
 

@@ -169,14 +169,13 @@ final class FailureList {
     func add(_ record: ExportRecord) throws(ExportError) {
         guard record.part.verdict.shortfall == .failed, record.source != last else { return }
         last = record.source
-        var line: [UInt8] = []
-        JSONValue.object([
+        let line: JSONValue = .object([
             ("source", .text(record.source.text)), ("language", .text(record.language)),
             ("reason", JSONValue(record.failure?.text ?? record.damageReason ?? record.outcome.name)),
             ("outcome", .text(record.outcome.name)),
             ("job", .text(record.job)), ("page", JSONValue(record.page)), ("attempts", JSONValue(record.attempts)),
-        ]).write(to: &line)
-        try file.write(line + [0x0A])
+        ])
+        try file.write(line.bytes)
     }
 
     func synchronise() throws(ExportError) { try file.synchronise() }

@@ -54,10 +54,7 @@ package struct ExportTrailer {
     let failures: [UInt8]
 
     func copyFailures(to target: CInt) throws(ExportError) {
-        let source = CPath.with(failures) { open($0, O_RDONLY | O_CLOEXEC) }
-        guard source >= 0 else { throw .system("failures.jsonl cannot be read") }
-        defer { close(source) }
-        try FileDescriptor.readPieces(of: source, TreeName.failures) { piece throws(ExportError) in
+        try FileDescriptor.readPieces(of: failures, TreeName.failures) { piece throws(ExportError) in
             try OutputFile.writeAll(piece, to: target, name: Array(TreeName.failures.utf8))
         }
     }
@@ -124,5 +121,25 @@ extension FileDescriptor {
     ) throws(ExportError) {
         try FileDescriptor(rawValue: descriptor).readPieces(
             failure: { ExportError.system("\(name) cannot be read", $0.rawValue) }, body)
+    }
+
+    /// The same for a whole file, which is no link. `path` is relative to an open folder.
+    static func readPieces(
+        of path: [UInt8], in folder: CInt = AT_FDCWD, _ name: String, _ body: ([UInt8]) throws(ExportError) -> Void
+    ) throws(ExportError) {
+        let file: CInt = CPath.with(path) { openat(folder, $0, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) }
+        guard file >= 0 else { throw .system("\(name) cannot be read") }
+        defer { Glibc.close(file) }
+        try readPieces(of: file, name, body)
+    }
+
+    /// Has `body` write a file of an open folder, which replaces any earlier one. `name` is for messages.
+    static func create<Value>(
+        _ file: String, in folder: CInt, name: String? = nil, _ body: (CInt) throws(ExportError) -> Value
+    ) throws(ExportError) -> Value {
+        let target: CInt = openat(folder, file, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
+        guard target >= 0 else { throw .system("\(name ?? file) cannot be written") }
+        defer { Glibc.close(target) }
+        return try body(target)
     }
 }

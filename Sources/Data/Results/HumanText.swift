@@ -25,6 +25,11 @@ package enum HumanText {
         return text
     }
 
+    /// "1 page", "1,234 pages".
+    package static func count(_ value: some BinaryInteger, _ noun: String) -> String {
+        "\(count(UInt64(clamping: value))) \(noun)\(value == 1 ? "" : "s")"
+    }
+
     /// "12.3", "1,234"; "–" when it is not known.
     package static func rate(_ value: Double?) -> String {
         guard let value, value.isFinite, value >= 0, value < 1e15 else { return "–" }

@@ -134,6 +134,7 @@ extension JSONValue: Decodable {
     package var bytes: [UInt8] {
         var output: [UInt8] = []
         write(to: &output)
-        return output + [0x0A]
+        output.append(0x0A)
+        return output
     }
 }

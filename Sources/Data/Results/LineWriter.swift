@@ -79,10 +79,7 @@ final class LineWriter: ExportWriter {
 /// The columns of docs/reference/json.md#jobs, with additions.
 struct JSONLinesFormat: LineFormat {
     func render(_ record: ExportRecord) -> [UInt8] {
-        var line: [UInt8] = []
-        JSONValue.object(record.columns + record.details).write(to: &line)
-        line.append(0x0A)
-        return line
+        JSONValue.object(record.columns + record.details).bytes
     }
 }
 
@@ -145,9 +142,7 @@ struct PagesFormat: LineFormat {
             ("engine", .text(page?.notes.readings.first(where: \.isKept)?.reader ?? record.result?.engine ?? "")),
             ("reason", .text(damage ?? record.failure?.text ?? page?.notes.remark ?? "")),
         ]
-        var line: [UInt8] = []
-        JSONValue.object(members).write(to: &line)
-        return line + [0x0A]
+        return JSONValue.object(members).bytes
     }
 }
 
@@ -162,8 +157,7 @@ struct BulkFormat: LineFormat {
         for (offset, page) in result.pages.enumerated() {
             let number = (record.page ?? 1) + offset
             let action = JSONValue.object([("_index", .text(index)), ("_id", .text("\(record.job)-\(number)"))])
-            JSONValue.object([("index", action)]).write(to: &lines)
-            lines.append(0x0A)
+            lines += JSONValue.object([("index", action)]).bytes
             let metrics: [(String, JSONValue)] = [
                 ("job", .text(record.job)), ("source", .text(record.source.text)), ("batch", .text(record.batch)),
                 ("page", JSONValue(number)), ("pages", JSONValue(result.filePageCount ?? result.pages.count)),
@@ -174,8 +168,7 @@ struct BulkFormat: LineFormat {
                 ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),
                 ("models", .text(result.models)), ("profile", .text(result.profileDigest)),
             ]
-            JSONValue.object(metrics + ExportRecord.members(page.notes)).write(to: &lines)
-            lines.append(0x0A)
+            lines += JSONValue.object(metrics + ExportRecord.members(page.notes)).bytes
         }
         return lines
     }
@@ -244,22 +237,20 @@ struct DolmaFormat: LineFormat {
     mutating func endSource() -> [UInt8] {
         defer { (open, missing) = (nil, 0) }
         guard let open, let result = open.record.result else { return [] }
-        var bytes = Array(#"","source":"#.utf8)
-        JSONValue.text(open.record.batch).write(to: &bytes)
-        bytes += Array(#","added":"#.utf8)
-        JSONValue.text(added).write(to: &bytes)
-        bytes += Array(#","created":"#.utf8)
-        JSONValue.text(added).write(to: &bytes)
-        bytes += Array(#","metadata":"#.utf8)
-        JSONValue.object([
+        let metadata: JSONValue = .object([
             ("path", .text(open.record.document.text)), ("language", .text(open.language)),
             ("pages", JSONValue(open.pages)), ("words", JSONValue(open.words)),
             ("missing_parts", JSONValue(open.missing)),
             ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),
             ("models", .text(result.models)), ("profile", .text(result.profileDigest)),
             ("damaged_pages", JSONValue(open.damaged)), ("unread_pages", JSONValue(open.unread)),
-        ]).write(to: &bytes)
-        return bytes + Array("}\n".utf8)
+        ])
+        let rest: JSONValue = .object([
+            ("source", .text(open.record.batch)), ("added", .text(added)), ("created", .text(added)),
+            ("metadata", metadata),
+        ])
+        // It ends the text, and continues the object that `render` has opened.
+        return Array(#"","#.utf8) + rest.bytes.dropFirst()
     }
 }
 

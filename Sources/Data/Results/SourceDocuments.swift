@@ -179,11 +179,7 @@ package final class DocumentStream {
         for piece in finished.pieces {
             if count > 0 { try separate() }
             documentCount += 1
-            let file = piece.file.withCString { openat(finished.folder, $0, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) }
-            guard file >= 0 else { throw .system("a document cannot be read") }
-            defer { close(file) }
-            try FileDescriptor.readPieces(of: file, "a document") { bytes throws(ExportError) in try output.write(bytes)
-            }
+            try FileDescriptor.readPieces(of: Array(piece.file.utf8), in: finished.folder, "a document", output.write)
         }
     }
 

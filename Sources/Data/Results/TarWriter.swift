@@ -52,7 +52,9 @@ final class TarWriter: ExportWriter {
         let named = pieces.map { (piece: $0, path: path(of: $0, first)) }
         try index.add(rows, files: named)
         for (piece, path) in named {
-            try add(piece.file, as: Array(path.joined(separator: [UInt8(ascii: "/")])), piece.digest.byteCount)
+            try add(
+                Array(piece.file.utf8), in: folder, as: Array(path.joined(separator: [UInt8(ascii: "/")])),
+                piece.digest.byteCount)
             files.add(piece.digest.byteCount)
         }
     }
@@ -69,14 +71,11 @@ final class TarWriter: ExportWriter {
             ? whole : TreeName.path(of: name, kind, piece: "~\(first.job)\(piece.nameMark)", job: first.job)
     }
 
-    /// Adds a file of the scratch folder.
-    private func add(_ file: String, as name: [UInt8], _ byteCount: Int) throws(ExportError) {
-        let source = file.withCString { openat(folder, $0, O_RDONLY | O_CLOEXEC) }
-        guard source >= 0 else { throw .system("a document cannot be read") }
-        defer { close(source) }
+    /// Adds a file of an open folder.
+    private func add(_ file: [UInt8], in folder: CInt, as name: [UInt8], _ byteCount: Int) throws(ExportError) {
         try output.write(try TarText.header(name, byteCount: byteCount))
         var left = byteCount
-        try FileDescriptor.readPieces(of: source, "a document") { piece throws(ExportError) in
+        try FileDescriptor.readPieces(of: file, in: folder, "a document") { piece throws(ExportError) in
             left -= piece.count
             try output.write(piece)
         }
@@ -84,26 +83,14 @@ final class TarWriter: ExportWriter {
         try output.write(TarText.padding(byteCount))
     }
 
-    private func create(_ name: String, _ body: (CInt) throws(ExportError) -> Void) throws(ExportError) {
-        let target = name.withCString { openat(folder, $0, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600) }
-        guard target >= 0 else { throw .system("\(name) cannot be written") }
-        defer { close(target) }
-        try body(target)
-    }
-
     func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try endSource()
-        var digest = StreamDigest()
-        try create(TreeName.index) { target throws(ExportError) in digest = try index.finish(dropping: 0, into: target)
+        let digest: StreamDigest = try FileDescriptor.create(TreeName.index, in: folder) { target throws(ExportError) in
+            try index.finish(dropping: 0, into: target)
         }
-        try add(TreeName.index, as: Array(TreeName.index.utf8), digest.byteCount)
-        var failures = StreamDigest()
-        try create(TreeName.failures) { target throws(ExportError) in try closing.copyFailures(to: target) }
-        let copied = TreeName.failures.withCString { openat(folder, $0, O_RDONLY | O_CLOEXEC) }
-        guard copied >= 0 else { throw .system("failures.jsonl cannot be read") }
-        defer { close(copied) }
-        failures = try FileDigest.of(copied)
-        try add(TreeName.failures, as: Array(TreeName.failures.utf8), failures.byteCount)
+        try add(Array(TreeName.index.utf8), in: folder, as: Array(TreeName.index.utf8), digest.byteCount)
+        let failures: StreamDigest = try FileDigest.of(closing.failures, TreeName.failures)
+        try add(closing.failures, in: AT_FDCWD, as: Array(TreeName.failures.utf8), failures.byteCount)
         let manifest = closing.manifest(.tree(files, index: digest))
         let name = Array(TreeName.manifest.utf8)
         try output.write(try TarText.header(name, byteCount: manifest.count) + manifest)

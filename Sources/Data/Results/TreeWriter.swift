@@ -8,6 +8,7 @@
 internal import CShims
 import ClusterModel
 internal import Glibc
+import SystemPackage
 import SystemSupport
 
 /// Writes a folder of documents. Jobs without one (failed, cancelled, pending) are in the index only.
@@ -209,15 +210,17 @@ final class TreeWriter: ExportWriter {
         let top = Self.inTree(prefix)
         // A batch without a single document still has a folder, with its index.
         let folder = try open(common ?? []).descriptor
-        let digest = try write(TreeName.index, in: folder) { target throws(ExportError) in
+        let digest = try FileDescriptor.create(TreeName.index, in: folder) { target throws(ExportError) in
             try index.finish(dropping: prefix.count, into: target)
         }
         let made = ExportFiles.tree(files, index: digest)
         let manifest = closing.manifest(made)
-        _ = try write(TreeName.manifest, in: folder) { target throws(ExportError) in
+        try FileDescriptor.create(TreeName.manifest, in: folder) { target throws(ExportError) in
             try OutputFile.writeAll(manifest, to: target, name: Array(TreeName.manifest.utf8))
         }
-        try write(TreeName.failures, in: folder) { target throws(ExportError) in try closing.copyFailures(to: target) }
+        try FileDescriptor.create(TreeName.failures, in: folder) { target throws(ExportError) in
+            try closing.copyFailures(to: target)
+        }
         guard folder_sync(root) == 0 else {
             throw .system("\(SourceReference(bytes: temporary).text) cannot be written")
         }
@@ -251,17 +254,6 @@ final class TreeWriter: ExportWriter {
             CPath.with(replaced) { from in CPath.with(path) { _ = rename(from, $0) } }
             throw .system("\(name) cannot be replaced", code)
         }
-    }
-
-    private func write<Result>(
-        _ name: String, in folder: CInt, _ body: (CInt) throws(ExportError) -> Result
-    ) throws(ExportError) -> Result {
-        let target = name.withCString {
-            openat(folder, $0, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
-        }
-        guard target >= 0 else { throw .system("\(name) cannot be written") }
-        defer { close(target) }
-        return try body(target)
     }
 
     func abandon() {

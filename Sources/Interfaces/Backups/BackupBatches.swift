@@ -30,10 +30,7 @@ package struct BackupSummary: Sendable {
     }
 
     /// "71 of 78 done, 7 failed".
-    package var text: String {
-        ExportSummary.text(
-            done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: counts.pending)
-    }
+    package var text: String { counts.jobs.exportSummary }
 }
 
 extension Ocr_V1_BackupBatchEnd {

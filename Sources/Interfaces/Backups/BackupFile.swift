@@ -3,7 +3,6 @@
 // Format: the signature; blocks, each its length (4 bytes, big-endian) and one Zstandard frame of a `BackupBlock`; a length of
 // 0; the SHA-256 of everything before, in hexadecimal. All calls block.
 
-internal import CCompression
 import ClusterModel
 import Results
 import SystemPackage
@@ -48,9 +47,7 @@ final class BackupWriter: @unchecked Sendable {
 
     func write(_ block: Ocr_V1_BackupBlock) throws {
         let bytes = try BackupCodec.bytes(of: block)
-        let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(bytes.count)) { buffer, count in
-            count = zstandard_pack(bytes, bytes.count, buffer.baseAddress, buffer.count)
-        }
+        let packed = Zstandard.pack(bytes)
         guard !packed.isEmpty, max(bytes.count, packed.count) <= BackupFormat.blockByteCount else {
             throw OperationError("a block of \(bytes.count) bytes cannot be compressed into the backup")
         }
@@ -186,12 +183,9 @@ private final class BlockFile: Sendable {
     }
 
     func unpack(_ frame: [UInt8], at offset: Int) throws -> Ocr_V1_BackupBlock {
-        let size = Int(zstandard_declared_size(frame, frame.count))
-        guard (1...BackupFormat.blockByteCount).contains(size) else { throw damage(at: offset) }
-        let bytes = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-            count = zstandard_unpack(frame, frame.count, buffer.baseAddress, size) == 0 ? size : 0
-        }
-        guard !bytes.isEmpty, let block = try? BackupCodec.block(from: bytes) else { throw damage(at: offset) }
+        guard let bytes = Zstandard.unpack(frame, sizes: 1...BackupFormat.blockByteCount),
+            let block = try? BackupCodec.block(from: bytes)
+        else { throw damage(at: offset) }
         return block
     }
 

@@ -8,30 +8,28 @@ import Reports
 import Results
 
 extension AdminAnswers {
-    func change(_ change: Change) async throws(OperationError) -> ChangeAnswer {
+    func change(_ change: Change) async throws -> ChangeAnswer {
         defer { forget() }
-        return try await Self.asking {
-            switch change {
-            case .retry(let job): try await retry(JobSelection(ids: [job]))
-            case .redo(let job, let reading): try await redo(reading, ids: [job])
-            case .redoLowConfidence(let batch, let below, let reading):
-                try await redo(reading, batch: batch, below: below)
-            case .retryFailed(let batch, nil): try await retry(JobSelection(batch: batch), onlyFailed: true)
-            case .retryFailed(let batch, let reason?):
-                try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
-            case .retryFile(let job): try await retry(try await file(of: job))
-            case .cancel(let batch): try await cancel(JobSelection(batch: batch))
-            case .cancelFile(let job): try await cancel(try await file(of: job))
-            case .dismiss(let batch, let reason):
-                Self.answer(
-                    "Dismissed", try await client.within(nil).dismiss(JobSelection(batch: batch), reason: reason))
-            case .remove(let batch): try await remove(batch)
-            case .pause(let node): try await pause(node)
-            case .resume(let node): try await resume(node)
-            case .resumeCluster: try await resume(nil)
-            case .drain(let node, let isTrial, let allowsFewer):
-                try await drain(node, isTrial: isTrial, allowsFewerReplicas: allowsFewer)
-            }
+        return switch change {
+        case .retry(let job): try await retry(JobSelection(ids: [job]))
+        case .redo(let job, let reading): try await redo(reading, ids: [job])
+        case .redoLowConfidence(let batch, let below, let reading):
+            try await redo(reading, batch: batch, below: below)
+        case .retryFailed(let batch, nil): try await retry(JobSelection(batch: batch), onlyFailed: true)
+        case .retryFailed(let batch, let reason?):
+            try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
+        case .retryFile(let job): try await retry(try await file(of: job))
+        case .cancel(let batch): try await cancel(JobSelection(batch: batch))
+        case .cancelFile(let job): try await cancel(try await file(of: job))
+        case .dismiss(let batch, let reason):
+            Self.answer(
+                "Dismissed", try await client.within(nil).dismiss(JobSelection(batch: batch), reason: reason))
+        case .remove(let batch): try await remove(batch)
+        case .pause(let node): try await pause(node)
+        case .resume(let node): try await resume(node)
+        case .resumeCluster: try await resume(nil)
+        case .drain(let node, let isTrial, let allowsFewer):
+            try await drain(node, isTrial: isTrial, allowsFewerReplicas: allowsFewer)
         }
     }
 
@@ -60,7 +58,7 @@ extension AdminAnswers {
     }
 
     private static func answer(_ verb: String, _ changed: ChangeResult) -> ChangeAnswer {
-        let done: String = "\(verb) \(HumanText.count(changed.count)) \(changed.count == 1 ? "job" : "jobs")."
+        let done: String = "\(verb) \(HumanText.count(changed.count, "job"))."
         let gap: [String] = changed.gap.map { ["\($0.message). Try again later."] } ?? []
         return ChangeAnswer(
             ([done] + gap + changed.warnings.map { "Warning: \($0)." }).joined(separator: " "), count: changed.count)
@@ -76,7 +74,7 @@ extension AdminAnswers {
         func sum(_ count: KeyPath<RedoProgress, UInt64>) -> UInt64 {
             passes.reduce(0) { $0 + $1[keyPath: count] }
         }
-        func jobs(_ count: UInt64) -> String { "\(HumanText.count(count)) \(count == 1 ? "job" : "jobs")" }
+        func jobs(_ count: UInt64) -> String { HumanText.count(count, "job") }
         var said: [String] = []
         if sum(\.newCount) > 0 {
             said.append("Queued \(jobs(sum(\.newCount))) for reprocessing. The better result is kept.")

@@ -11,11 +11,11 @@ import WorkerPool
 private let partialHint: String = "add partial=true to the URL to download what is there"
 
 extension AdminAnswers {
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
-        async throws(OperationError) -> Download
+    func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
+        async throws -> Download
     {
         if !isPartial, !format.listsFailures {
-            let state: BatchState = try await Self.asking { try await context.state(ofBatch: batch, timeout: .zero) }
+            let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
             guard state.files.hasAllText else {
                 throw OperationError(
                     "some jobs have no text or lack pages, and \(format.rawValue) would omit that: \(state.summary)",
@@ -25,10 +25,10 @@ extension AdminAnswers {
         let request = DownloadProcess.Request(
             batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: host.facts.dataDirectory,
             style: style)
-        do throws(OperationError) {
-            return try await Self.asking { try await DownloadProcess.start(request, context, try downloads.take()) }
-        } catch {
-            throw error.kind == .incomplete ? OperationError(error.message, hint: partialHint, kind: .refused) : error
+        do {
+            return try await DownloadProcess.start(request, context, try downloads.take())
+        } catch let error as OperationError where error.kind == .incomplete {
+            throw OperationError(error.message, hint: partialHint, kind: .refused)
         }
     }
 }

@@ -28,50 +28,39 @@ struct AdminAnswers: Answers {
     /// The timeout of calls to the node. Nobody waits longer than this for an empty page.
     static let timeout: Duration = .seconds(60)
 
-    /// Says of an error what a page can show.
-    static func asking<Answer>(_ ask: () async throws -> Answer) async throws(OperationError) -> Answer {
-        do {
-            return try await ask()
-        } catch {
-            throw OperationError(from: error)
-        }
-    }
+    func explain(_ error: any Error) -> OperationError { OperationError(from: error) }
 
     // MARK: The run
 
-    func overview() async throws(OperationError) -> Overview {
-        try await Self.asking {
-            let status = try await client.status()
-            return Overview(status, failures: try await failures(status.work.failed))
-        }
+    func overview() async throws -> Overview {
+        let status = try await client.status()
+        return Overview(status, failures: try await failures(status.work.failed))
     }
 
     /// Returns the values for `/metrics`. This node's own are current; those of the cluster may come from a cache.
-    func metrics() async throws(OperationError) -> NodeMetrics {
-        var metrics: NodeMetrics = try await Self.asking {
-            if let recent = clusterMetrics.recent(at: .now) {
-                let node = try await host.status()
-                var status = recent.status
-                status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
-                return NodeMetrics(status, failures: recent.failures)
-            }
+    func metrics() async throws -> NodeMetrics {
+        var metrics: NodeMetrics
+        if let recent = clusterMetrics.recent(at: .now) {
+            let node = try await host.status()
+            var status = recent.status
+            status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
+            metrics = NodeMetrics(status, failures: recent.failures)
+        } else {
             let status = try await client.status()
             let summary = try await failures(status.work.failed)
             clusterMetrics.keep(status, summary, at: .now)
-            return NodeMetrics(status, failures: summary)
+            metrics = NodeMetrics(status, failures: summary)
         }
         (metrics.recognition, metrics.pages) = (host.gauges.recognition, host.gauges.pageCount)
         (metrics.commits, metrics.droppedLogLines) = (host.gauges.commitCount, NodeLog.droppedLines.value)
         return metrics
     }
 
-    func node(_ name: String) async throws(OperationError) -> NodeAnswer {
-        try await Self.asking {
-            guard let node = try await client.status(of: name).nodes.first else {
-                throw OperationError("there is no node \(name)", kind: .notFound)
-            }
-            return NodeAnswer(node)
+    func node(_ name: String) async throws -> NodeAnswer {
+        guard let node = try await client.status(of: name).nodes.first else {
+            throw OperationError("there is no node \(name)", kind: .notFound)
         }
+        return NodeAnswer(node)
     }
 
     /// The failures of a batch, or of all batches. They are cached, so that not every poll lists them again.
@@ -100,65 +89,59 @@ struct AdminAnswers: Answers {
 
     // MARK: Batches and pages
 
-    func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
-        try await Self.asking {
-            let batches = try await client.batches().batches
-            guard let found = batches.first(where: { $0.counts.label == name }) else {
-                throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
-            }
-            var answer = BatchAnswer(
-                found, failures: try await failures(found.counts.failed, in: name),
-                confidences: try await confidences(found.counts.done, in: name))
-            if (1...UInt64(FailureSummary.countedLimit)).contains(found.counts.cancelled) {
-                // If they cannot be listed, downloads stay marked as partial.
-                let cancelled = JobQuery(batch: name, state: .cancelled)
-                answer.dismissed =
-                    (try? await client.collect(cancelled) { $0.part.isWithdrawn ? $0.job : nil })?.count ?? 0
-            }
-            return answer
+    func batch(_ name: String) async throws -> BatchAnswer {
+        let batches = try await client.batches().batches
+        guard let found = batches.first(where: { $0.counts.label == name }) else {
+            throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
         }
+        var answer = BatchAnswer(
+            found, failures: try await failures(found.counts.failed, in: name),
+            confidences: try await confidences(found.counts.done, in: name))
+        if (1...UInt64(FailureSummary.countedLimit)).contains(found.counts.cancelled) {
+            // If they cannot be listed, downloads stay marked as partial.
+            let cancelled = JobQuery(batch: name, state: .cancelled)
+            answer.dismissed =
+                (try? await client.collect(cancelled) { $0.part.isWithdrawn ? $0.job : nil })?.count ?? 0
+        }
+        return answer
     }
 
-    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer {
-        try await Self.asking {
-            let page: FilePage = try await client.files(
-                JobQuery(batch: question.batch, state: question.state, limit: question.limit), after: question.after,
-                containing: question.text, isNatural: true)
-            var answer = FilesAnswer()
-            answer.files = page.files.map { FileRow($0.job, $0.counts) }
-            if let next = page.next { answer.next = Data(next).base64EncodedString() }
-            // While a submission runs, the files so far are still worth showing.
-            if let gap = page.gap { answer.incompleteReason = gap.message }
-            return answer
-        }
+    func files(_ question: FilesQuestion) async throws -> FilesAnswer {
+        let page: FilePage = try await client.files(
+            JobQuery(batch: question.batch, state: question.state, limit: question.limit), after: question.after,
+            containing: question.text, isNatural: true)
+        var answer = FilesAnswer()
+        answer.files = page.files.map { FileRow($0.job, $0.counts) }
+        if let next = page.next { answer.next = Data(next).base64EncodedString() }
+        // While a submission runs, the files so far are still worth showing.
+        if let gap = page.gap { answer.incompleteReason = gap.message }
+        return answer
     }
 
-    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
-        try await Self.asking {
-            let confidences = try await client.confidences(of: question.batch, byAccuracy: question.below.isAccuracy)
-            // As low a limit as gives enough of them: what is found first is not the worst.
-            let wanted = question.offset + question.limit
-            var (enough, limit) = (UInt64(0), question.below)
-            for (step, count) in confidences.enumerated() where enough < wanted {
-                enough += count
-                if enough >= wanted { limit.limit = min(limit.limit, Float(step + 1)) }
-            }
-            var query = JobQuery(batch: question.batch, below: limit, limit: Self.reviewedCount)
-            var found: [JobRow] = try await client.collect(query, JobRow.init)
-            // The distribution also counts superseded jobs, which are not listed.
-            if found.count < wanted, limit != question.below {
-                query.below = question.below
-                found = try await client.collect(query, JobRow.init)
-            }
-            let score: KeyPath<JobRow, Float?> = limit.isAccuracy ? \.accuracy : \.confidence
-            found.sort { ($0[keyPath: score] ?? 0, $0.source, $0.job) < ($1[keyPath: score] ?? 0, $1.source, $1.job) }
-            let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
-            let seen = UInt64(min(question.offset, found.count) + worst.count)
-            let isAll: Bool = query.below == question.below && found.count < Self.reviewedCount
-            let total = isAll ? 0 : confidences.prefix(Int(question.below.limit.rounded(.up))).reduce(0, +)
-            return ReviewAnswer(
-                jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
+    func review(_ question: ReviewQuestion) async throws -> ReviewAnswer {
+        let confidences = try await client.confidences(of: question.batch, byAccuracy: question.below.isAccuracy)
+        // As low a limit as gives enough of them: what is found first is not the worst.
+        let wanted = question.offset + question.limit
+        var (enough, limit) = (UInt64(0), question.below)
+        for (step, count) in confidences.enumerated() where enough < wanted {
+            enough += count
+            if enough >= wanted { limit.limit = min(limit.limit, Float(step + 1)) }
         }
+        var query = JobQuery(batch: question.batch, below: limit, limit: Self.reviewedCount)
+        var found: [JobRow] = try await client.collect(query, JobRow.init)
+        // The distribution also counts superseded jobs, which are not listed.
+        if found.count < wanted, limit != question.below {
+            query.below = question.below
+            found = try await client.collect(query, JobRow.init)
+        }
+        let score: KeyPath<JobRow, Float?> = limit.isAccuracy ? \.accuracy : \.confidence
+        found.sort { ($0[keyPath: score] ?? 0, $0.source, $0.job) < ($1[keyPath: score] ?? 0, $1.source, $1.job) }
+        let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
+        let seen = UInt64(min(question.offset, found.count) + worst.count)
+        let isAll: Bool = query.below == question.below && found.count < Self.reviewedCount
+        let total = isAll ? 0 : confidences.prefix(Int(question.below.limit.rounded(.up))).reduce(0, +)
+        return ReviewAnswer(
+            jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
     }
 
     /// The confidence distribution of a batch. It is cached, so that not every poll asks for it again.
@@ -169,31 +152,28 @@ struct AdminAnswers: Answers {
         return counts
     }
 
-    func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
-        try await Self.asking {
-            let job = try await job(question, withResult: true)
-            var answer = try PageAnswer(job.line, job.record, page: question.isOfFile ? nil : question.page)
-            // Without a result a job knows its own pages only.
-            let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
-            let named: Batch = try await host.batch(named: job.line.batch)
-            let batch: BatchID = named.id
-            if named.improves == nil, job.line.part.outcome == .done,
-                try await client.isSuperseded(job.line, in: batch.selector)
-            {
-                throw OperationError.notFound("the page belongs to an earlier version of its file")
-            }
-            // Without a page model, such boxes fit only the picture as the file has it.
-            if named.profile.coordinates == .source, (try? job.record.get())?.result?.pages.first?.model.isEmpty == true
-            {
-                (answer.rotation, answer.skew) = (0, 0)
-            }
-            answer.findNeighbours(of: job, in: batch, others: others)
-            guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
-            guard let location = answer.location(of: wanted, from: job, in: batch, others: others) else {
-                throw OperationError("the file has no page \(wanted)", kind: .notFound)
-            }
-            return try await page(PageQuestion(job: location.job, page: wanted))
+    func page(_ question: PageQuestion) async throws -> PageAnswer {
+        let job = try await job(question, withResult: true)
+        var answer = try PageAnswer(job.line, job.record, page: question.isOfFile ? nil : question.page)
+        // Without a result a job knows its own pages only.
+        let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
+        let named: Batch = try await host.batch(named: job.line.batch)
+        let batch: BatchID = named.id
+        if named.improves == nil, job.line.part.outcome == .done,
+            try await client.isSuperseded(job.line, in: batch.selector)
+        {
+            throw OperationError.notFound("the page belongs to an earlier version of its file")
         }
+        // Without a page model, such boxes fit only the picture as the file has it.
+        if named.profile.coordinates == .source, (try? job.record.get())?.result?.pages.first?.model.isEmpty == true {
+            (answer.rotation, answer.skew) = (0, 0)
+        }
+        answer.findNeighbours(of: job, in: batch, others: others)
+        guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
+        guard let location = answer.location(of: wanted, from: job, in: batch, others: others) else {
+            throw OperationError("the file has no page \(wanted)", kind: .notFound)
+        }
+        return try await page(PageQuestion(job: location.job, page: wanted))
     }
 
     /// How long the file of a job is, as far as its other parts tell.
@@ -215,47 +195,37 @@ struct AdminAnswers: Answers {
         try await client.jobs(of: JobTarget(id: question.job), withResults: withResult)[0]
     }
 
-    func picture(_ question: PageQuestion) async throws(OperationError) -> Picture {
-        try await Self.asking {
-            try await pictures.picture(of: try await job(question, withResult: false), page: question.page)
-        }
+    func picture(_ question: PageQuestion) async throws -> Picture {
+        try await pictures.picture(of: try await job(question, withResult: false), page: question.page)
     }
 
-    func thumbnail(_ question: PageQuestion) async throws(OperationError) -> Picture {
-        try await Self.asking {
-            try await pictures.thumbnail(of: try await job(question, withResult: false), page: question.page)
-        }
+    func thumbnail(_ question: PageQuestion) async throws -> Picture {
+        try await pictures.thumbnail(of: try await job(question, withResult: false), page: question.page)
     }
 
-    func words(_ question: PageQuestion) async throws(OperationError) -> PageWords {
-        try await Self.asking {
-            try await pictures.words(of: try await job(question, withResult: true), page: question.page)
-        }
+    func words(_ question: PageQuestion) async throws -> PageWords {
+        try await pictures.words(of: try await job(question, withResult: true), page: question.page)
     }
 
-    func uploadOptions() async throws(OperationError) -> UploadOptions {
-        try await Self.asking {
-            let (languages, qualities) = try await host.installedChoices()
-            let facts: NodeFacts = host.facts
-            let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.pdfLayer])
-            return UploadOptions(
-                languages: languages, defaultLanguage: facts.defaultLanguage(for: facts.defaultProfile),
-                qualities: qualities.map(\.rawValue),
-                defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())
-        }
+    func uploadOptions() async throws -> UploadOptions {
+        let (languages, qualities) = try await host.installedChoices()
+        let facts: NodeFacts = host.facts
+        let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.pdfLayer])
+        return UploadOptions(
+            languages: languages, defaultLanguage: facts.defaultLanguage(for: facts.defaultProfile),
+            qualities: qualities.map(\.rawValue),
+            defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())
     }
 
-    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer {
-        try await Self.asking {
-            let result: SearchResult = try await client.search(
-                question.query, nameVariants: question.isName ? [] : nil, in: question.batch, limit: question.limit)
-            if let gap = result.gap, !question.isPartial { throw gap }
-            var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
-            answer.hasMore = result.hasMore
-            answer.incompleteReason = result.gap?.description ?? result.warnings.joined(separator: "; ")
-            (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
-            return answer
-        }
+    func search(_ question: SearchQuestion) async throws -> SearchAnswer {
+        let result: SearchResult = try await client.search(
+            question.query, nameVariants: question.isName ? [] : nil, in: question.batch, limit: question.limit)
+        if let gap = result.gap, !question.isPartial { throw gap }
+        var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
+        answer.hasMore = result.hasMore
+        answer.incompleteReason = result.gap?.description ?? result.warnings.joined(separator: "; ")
+        (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
+        return answer
     }
 }
 

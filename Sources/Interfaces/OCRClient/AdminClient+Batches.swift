@@ -9,32 +9,22 @@ internal import Wire
 
 /// The counts of the second pass of one batch.
 package struct RedoProgress: Sendable {
-    package let batch: String
-    package let secondBatch: String
-    package let found: UInt64
-    /// Jobs that would only be recognised in the same way again.
-    package let same: UInt64
-    package let newCount: UInt64
-    package let knownCount: UInt64
-    package let unanswered: UInt64
-    package let copies: Int
-    package let wantedCopies: Int
-    package let skipped: UInt64
-    package let skippedReason: String
+    private let reply: Ocr_V1_RedoProgress
 
-    init(_ message: Ocr_V1_RedoProgress) {
-        batch = message.batch
-        secondBatch = message.secondBatch
-        found = message.found
-        same = message.same
-        newCount = message.newCount
-        knownCount = message.knownCount
-        unanswered = message.unanswered
-        copies = Int(message.copies)
-        wantedCopies = Int(message.wantedCopies)
-        skipped = message.skipped
-        skippedReason = message.skippedReason
-    }
+    init(_ reply: Ocr_V1_RedoProgress) { self.reply = reply }
+
+    package var batch: String { reply.batch }
+    package var secondBatch: String { reply.secondBatch }
+    package var found: UInt64 { reply.found }
+    /// Jobs that would only be recognised in the same way again.
+    package var same: UInt64 { reply.same }
+    package var newCount: UInt64 { reply.newCount }
+    package var knownCount: UInt64 { reply.knownCount }
+    package var unanswered: UInt64 { reply.unanswered }
+    package var copies: Int { Int(reply.copies) }
+    package var wantedCopies: Int { Int(reply.wantedCopies) }
+    package var skipped: UInt64 { reply.skipped }
+    package var skippedReason: String { reply.skippedReason }
 }
 
 extension [RedoProgress] {
@@ -50,18 +40,15 @@ extension [RedoProgress] {
 
 /// The unfinished submissions and lost jobs of a batch.
 package struct BatchGaps: Sendable {
-    package let submissions: [SubmissionStatus]
-    package let missing: UInt64
-    package let repairing: Bool
-    /// Some shards are unavailable or moving, so further losses may show later.
-    package let unsettled: Bool
+    private let reply: Ocr_V1_AcceptBatchResponse
 
-    init(_ message: Ocr_V1_AcceptBatchResponse) {
-        submissions = message.submissions.map { SubmissionStatus($0) }
-        missing = message.missing
-        repairing = message.repairing
-        unsettled = message.unsettled
-    }
+    init(_ reply: Ocr_V1_AcceptBatchResponse) { self.reply = reply }
+
+    package var submissions: [SubmissionStatus] { reply.submissions.map { SubmissionStatus($0) } }
+    package var missing: UInt64 { reply.missing }
+    package var repairing: Bool { reply.repairing }
+    /// Some shards are unavailable or moving, so further losses may show later.
+    package var unsettled: Bool { reply.unsettled }
 }
 
 extension AdminClient {

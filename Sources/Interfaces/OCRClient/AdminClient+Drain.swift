@@ -29,41 +29,27 @@ package struct DrainOptions: Sendable {
 
 /// The progress of a drain.
 package struct DrainUpdate: Sendable {
-    package let phase: String
-    package let running: UInt64
-    package let jobsLeft: UInt64
-    package let resultsLeft: UInt64
-    package let outboxLeft: UInt64
-    package let remainingSeconds: Double?
-    package let finished: Bool
-    package let safe: Bool
-    package let message: String
-    package let exitCode: Int
-    package let filesLeft: UInt64
-    package let files: [SourceReference]
-    package let remainingNodes: UInt64
-    /// The member of a group that this is about; nil for the drain as a whole.
-    package let node: String?
-    /// A dry run has found that the drain would be refused.
-    package let refused: Bool
+    private let reply: Ocr_V1_DrainProgress
 
-    init(_ message: Ocr_V1_DrainProgress) {
-        phase = message.phase
-        running = message.running
-        jobsLeft = message.jobsLeft
-        resultsLeft = message.resultsLeft
-        outboxLeft = message.outboxLeft
-        remainingSeconds = message.hasRemainingSeconds ? message.remainingSeconds : nil
-        finished = message.finished
-        safe = message.safe
-        self.message = message.message
-        exitCode = Int(message.exitCode)
-        filesLeft = message.filesLeft
-        files = message.files.map { SourceReference(bytes: Array($0)) }
-        remainingNodes = message.remainingNodes
-        node = message.node.isEmpty ? nil : message.node
-        refused = message.refused
-    }
+    init(_ reply: Ocr_V1_DrainProgress) { self.reply = reply }
+
+    package var phase: String { reply.phase }
+    package var running: UInt64 { reply.running }
+    package var jobsLeft: UInt64 { reply.jobsLeft }
+    package var resultsLeft: UInt64 { reply.resultsLeft }
+    package var outboxLeft: UInt64 { reply.outboxLeft }
+    package var remainingSeconds: Double? { reply.hasRemainingSeconds ? reply.remainingSeconds : nil }
+    package var finished: Bool { reply.finished }
+    package var safe: Bool { reply.safe }
+    package var message: String { reply.message }
+    package var exitCode: Int { Int(reply.exitCode) }
+    package var filesLeft: UInt64 { reply.filesLeft }
+    package var files: [SourceReference] { reply.files.map { SourceReference(bytes: Array($0)) } }
+    package var remainingNodes: UInt64 { reply.remainingNodes }
+    /// The member of a group that this is about; nil for the drain as a whole.
+    package var node: String? { reply.node.isEmpty ? nil : reply.node }
+    /// A dry run has found that the drain would be refused.
+    package var refused: Bool { reply.refused }
 }
 
 extension AdminClient {

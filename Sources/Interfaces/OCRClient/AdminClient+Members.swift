@@ -7,29 +7,25 @@ internal import Wire
 
 /// The cluster that a node has joined.
 package struct JoinResult: Sendable {
-    package let cluster: String
-    package let members: UInt64
-    /// The seed that answered.
-    package let through: String
+    private let reply: Ocr_V1_JoinResponse
 
-    init(_ message: Ocr_V1_JoinResponse) {
-        cluster = message.cluster
-        members = message.members
-        through = message.through
-    }
+    init(_ reply: Ocr_V1_JoinResponse) { self.reply = reply }
+
+    package var cluster: String { reply.cluster }
+    package var members: UInt64 { reply.members }
+    /// The seed that answered.
+    package var through: String { reply.through }
 }
 
 /// The state after a pause or a resume.
 package struct PauseResult: Sendable {
-    package let changed: Bool
-    package let paused: Bool
-    package let running: UInt64
+    private let reply: Ocr_V1_PauseResponse
 
-    init(_ message: Ocr_V1_PauseResponse) {
-        changed = message.changed
-        paused = message.paused
-        running = message.running
-    }
+    init(_ reply: Ocr_V1_PauseResponse) { self.reply = reply }
+
+    package var changed: Bool { reply.changed }
+    package var paused: Bool { reply.paused }
+    package var running: UInt64 { reply.running }
 }
 
 /// What every member is to do with a key. A digest may be a unique prefix.

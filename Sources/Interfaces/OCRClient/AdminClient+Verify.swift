@@ -20,55 +20,38 @@ package enum VerifyEvent: Sendable {
 
 /// A node that takes part.
 package struct VerifyingNode: Sendable {
-    package let id: String
-    package let name: String
-    package let engine: String
-    package let instructionSet: String?
+    private let reply: Ocr_V1_VerifyingNode
 
-    init(_ message: Ocr_V1_VerifyingNode) {
-        id = message.id
-        name = message.name
-        engine = message.engine
-        instructionSet = message.hasInstructionSet ? message.instructionSet : nil
-    }
+    init(_ reply: Ocr_V1_VerifyingNode) { self.reply = reply }
+
+    package var id: String { reply.id }
+    package var name: String { reply.name }
+    package var engine: String { reply.engine }
+    package var instructionSet: String? { reply.hasInstructionSet ? reply.instructionSet : nil }
 }
 
 /// A job of the sample.
 package struct VerifiedJob: Sendable {
-    package let position: UInt64
-    package let job: String
-    package let source: SourceReference
-    package let batch: String
-    package let firstPage: Int?
-    package let lastPage: Int?
-    package let verdict: Verdict
-    package let firstNode: String
-    package let secondNode: String?
-    package let sameNode: Bool
-    package let causes: [String]
-    package let difference: String?
-    package let first: VerifiedResult?
-    package let second: VerifiedResult?
-    /// Why there is no second result.
-    package let reason: String?
+    private let reply: Ocr_V1_VerifiedJob
 
-    init(_ message: Ocr_V1_VerifiedJob) {
-        position = message.place
-        job = message.job
-        source = SourceReference(bytes: Array(message.source))
-        batch = message.batch
-        firstPage = message.hasFirstPage ? Int(message.firstPage) : nil
-        lastPage = message.hasLastPage ? Int(message.lastPage) : nil
-        verdict = Verdict(rawValue: message.verdict) ?? .failed
-        firstNode = message.firstNode
-        secondNode = message.hasSecondNode ? message.secondNode : nil
-        sameNode = message.sameNode
-        causes = message.causes
-        difference = message.hasDifference ? message.difference : nil
-        first = message.hasFirst ? VerifiedResult(message.first) : nil
-        second = message.hasSecond ? VerifiedResult(message.second) : nil
-        reason = message.hasReason ? message.reason : nil
-    }
+    init(_ reply: Ocr_V1_VerifiedJob) { self.reply = reply }
+
+    package var position: UInt64 { reply.place }
+    package var job: String { reply.job }
+    package var source: SourceReference { SourceReference(bytes: Array(reply.source)) }
+    package var batch: String { reply.batch }
+    package var firstPage: Int? { reply.hasFirstPage ? Int(reply.firstPage) : nil }
+    package var lastPage: Int? { reply.hasLastPage ? Int(reply.lastPage) : nil }
+    package var verdict: Verdict { Verdict(rawValue: reply.verdict) ?? .failed }
+    package var firstNode: String { reply.firstNode }
+    package var secondNode: String? { reply.hasSecondNode ? reply.secondNode : nil }
+    package var sameNode: Bool { reply.sameNode }
+    package var causes: [String] { reply.causes }
+    package var difference: String? { reply.hasDifference ? reply.difference : nil }
+    package var first: VerifiedResult? { reply.hasFirst ? VerifiedResult(reply.first) : nil }
+    package var second: VerifiedResult? { reply.hasSecond ? VerifiedResult(reply.second) : nil }
+    /// Why there is no second result.
+    package var reason: String? { reply.hasReason ? reply.reason : nil }
 
     /// How the two results compare, in the order of the report.
     package enum Verdict: String, CaseIterable, Sendable { case equal, divergent, changed, unreadable, failed }
@@ -76,26 +59,19 @@ package struct VerifiedJob: Sendable {
 
 /// One of two results that differ.
 package struct VerifiedResult: Sendable {
-    package let digest: String
-    package let engine: String
-    package let models: String
-    package let profile: String
-    package let instructionSet: String?
-    package let confidence: Float?
-    /// The text around the first difference.
-    package let excerpt: String?
-    package let page: Int?
+    private let reply: Ocr_V1_VerifiedResult
 
-    init(_ message: Ocr_V1_VerifiedResult) {
-        digest = message.digest
-        engine = message.engine
-        models = message.models
-        profile = message.profile
-        instructionSet = message.hasInstructionSet ? message.instructionSet : nil
-        confidence = message.hasConfidence ? message.confidence : nil
-        excerpt = message.hasExcerpt ? message.excerpt : nil
-        page = message.hasPage ? Int(message.page) : nil
-    }
+    init(_ reply: Ocr_V1_VerifiedResult) { self.reply = reply }
+
+    package var digest: String { reply.digest }
+    package var engine: String { reply.engine }
+    package var models: String { reply.models }
+    package var profile: String { reply.profile }
+    package var instructionSet: String? { reply.hasInstructionSet ? reply.instructionSet : nil }
+    package var confidence: Float? { reply.hasConfidence ? reply.confidence : nil }
+    /// The text around the first difference.
+    package var excerpt: String? { reply.hasExcerpt ? reply.excerpt : nil }
+    package var page: Int? { reply.hasPage ? Int(reply.page) : nil }
 }
 
 extension AdminClient {

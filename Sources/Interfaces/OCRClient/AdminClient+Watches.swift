@@ -7,70 +7,47 @@ internal import Wire
 
 /// A watch of a folder or a prefix.
 package struct WatchDetail: Sendable {
-    package let id: String
-    package let batch: String
-    package let source: SourceReference
-    package let language: String
-    package let languageRules: [String]
-    package let priority: Int
-    package let intervalSeconds: Int
-    package let queueURL: String?
-    package let origin: String
-    package let running: Bool
-    package let createdSeconds: Int64
-    /// The node that runs it.
-    package let runner: String?
-    /// Nil if that node has not answered, or has not begun.
-    package let progress: WatchProgress?
-    /// Why no node runs it.
-    package let reason: String?
+    private let reply: Ocr_V1_WatchDetail
 
-    init(_ message: Ocr_V1_WatchDetail) {
-        id = message.id
-        batch = message.batch
-        source = SourceReference(bytes: Array(message.source))
-        language = message.language
-        languageRules = message.languageRules.map { String(decoding: $0, as: UTF8.self) }
-        priority = Int(message.priority)
-        intervalSeconds = Int(message.intervalSeconds)
-        queueURL = message.queueURL.isEmpty ? nil : message.queueURL
-        origin = message.origin
-        running = message.running
-        createdSeconds = message.createdSeconds
-        runner = message.hasRunner ? message.runner : nil
-        progress = message.hasProgress ? WatchProgress(message.progress) : nil
-        reason = message.reason.isEmpty ? nil : message.reason
-    }
+    init(_ reply: Ocr_V1_WatchDetail) { self.reply = reply }
+
+    package var id: String { reply.id }
+    package var batch: String { reply.batch }
+    package var source: SourceReference { SourceReference(bytes: Array(reply.source)) }
+    package var language: String { reply.language }
+    package var languageRules: [String] { reply.languageRules.map { String(decoding: $0, as: UTF8.self) } }
+    package var priority: Int { Int(reply.priority) }
+    package var intervalSeconds: Int { Int(reply.intervalSeconds) }
+    package var queueURL: String? { reply.queueURL.isEmpty ? nil : reply.queueURL }
+    package var origin: String { reply.origin }
+    package var running: Bool { reply.running }
+    package var createdSeconds: Int64 { reply.createdSeconds }
+    /// The node that runs it.
+    package var runner: String? { reply.hasRunner ? reply.runner : nil }
+    /// Nil if that node has not answered, or has not begun.
+    package var progress: WatchProgress? { reply.hasProgress ? WatchProgress(reply.progress) : nil }
+    /// Why no node runs it.
+    package var reason: String? { reply.reason.isEmpty ? nil : reply.reason }
 }
 
 /// The counts of a watch since its node took it over.
 package struct WatchProgress: Sendable {
-    package let scans: UInt64
-    package let secondsSinceScan: Double?
-    package let newCount: UInt64
-    package let changedCount: UInt64
-    package let knownCount: UInt64
-    package let skippedCount: UInt64
-    package let skippedReason: String
-    /// Files that are still being written.
-    package let unsettled: UInt64
-    package let error: String?
-    package let note: String?
-    package let messageCount: UInt64
+    private let reply: Ocr_V1_WatchProgress
 
-    init(_ message: Ocr_V1_WatchProgress) {
-        scans = message.looks
-        secondsSinceScan = message.hasLastLookSecondsAgo ? message.lastLookSecondsAgo : nil
-        newCount = message.newCount
-        changedCount = message.changedCount
-        knownCount = message.knownCount
-        skippedCount = message.skippedCount
-        skippedReason = message.skippedReason
-        unsettled = message.unsettled
-        error = message.error.isEmpty ? nil : message.error
-        note = message.note.isEmpty ? nil : message.note
-        messageCount = message.messageCount
-    }
+    init(_ reply: Ocr_V1_WatchProgress) { self.reply = reply }
+
+    package var scans: UInt64 { reply.looks }
+    package var secondsSinceScan: Double? { reply.hasLastLookSecondsAgo ? reply.lastLookSecondsAgo : nil }
+    package var newCount: UInt64 { reply.newCount }
+    package var changedCount: UInt64 { reply.changedCount }
+    package var knownCount: UInt64 { reply.knownCount }
+    package var skippedCount: UInt64 { reply.skippedCount }
+    package var skippedReason: String { reply.skippedReason }
+    /// Files that are still being written.
+    package var unsettled: UInt64 { reply.unsettled }
+    package var error: String? { reply.error.isEmpty ? nil : reply.error }
+    package var note: String? { reply.note.isEmpty ? nil : reply.note }
+    package var messageCount: UInt64 { reply.messageCount }
 }
 
 extension AdminClient {

@@ -64,7 +64,7 @@ extension SubmissionTally {
         try requireFinished(advice: "repeat the complete command, or accept the gap: node batch accept \(name)")
         if failed > 0, !isDryRun {
             throw OperationError(
-                "\(HumanText.count(failed)) input\(failed == 1 ? "" : "s") could not be submitted",
+                "\(HumanText.count(failed, "input")) could not be submitted",
                 hint:
                     "correct the input and submit again; node jobs --batch \(name) --outcome failed lists the failures")
         }

@@ -6,6 +6,7 @@ import ClusterModel
 import OCRClient
 import Results
 import Submission
+import Synchronization
 import SystemSupport
 
 /// The environment in which operations run.
@@ -128,5 +129,19 @@ package struct RecognitionRequest: Sendable {
         var header = SubmitHeader(language: language, options: options)
         header.ruleLanguages = rules.languages
         return header
+    }
+}
+
+extension BlockingQueue {
+    /// Runs work that blocks, and that can ask whether the task has been cancelled.
+    package func runCancellably<Value: Sendable>(
+        _ work: @escaping @Sendable (_ isCancelled: () -> Bool) throws -> Value
+    ) async throws -> Value {
+        let isCancelled = Atomic<Bool>(false)
+        return try await withTaskCancellationHandler {
+            try await run { try work { isCancelled.load(ordering: .relaxed) } }
+        } onCancel: {
+            isCancelled.store(true, ordering: .relaxed)
+        }
     }
 }

@@ -158,7 +158,7 @@ extension StatusReport {
             let pages = metrics.reduce(UInt64(0)) { $0 &+ $1.pages }
             let spent = metrics.reduce(0.0) { $0 + $1.spent }
             var parts: [String] = []
-            if pages > 0 { parts.append("\(HumanText.count(pages)) page\(pages == 1 ? "" : "s")") }
+            if pages > 0 { parts.append(HumanText.count(pages, "page")) }
             if spent > 0 { parts.append("$\(HumanText.amount(spent)) spent") }
             return parts.isEmpty
                 ? nil : "fallback engine \(HumanText.printable(name)): \(parts.joined(separator: ", "))"

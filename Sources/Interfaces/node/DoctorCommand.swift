@@ -42,13 +42,8 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await runCommand {
-            try ProcessImage.dropRoot(for: checkedService)
-            return 0
-        }
-        let context = OperationContext(
-            dataDirectory: .success([]), configurationFile: config, environment: ProcessInfo.processInfo.environment,
-            program: CommandLine.arguments[0], report: { Output.show($0) })
+        try ProcessImage.dropRoot(for: checkedService)
+        let context = OperationContext(configurationFile: config)
         let report = await context.doctor(DoctorRequest(seeds: seeds, sources: sources, dataDirectory: dataDir))
         try show(report)
         if !report.healthy { throw ExitCode(OperationError.Kind.failed.exitStatus) }

@@ -32,27 +32,22 @@ struct HTTPTokenCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await runCommand {
-            let configuration = try NodeConfiguration.found(flag: config)
-            let directory = DataDirectories.locate(
-                flag: dataDir, environment: ProcessInfo.processInfo.environment, configuration)
-            let path = WebAccess.tokenFile(configuration, directory: directory)
-            if SystemService(directory: directory)?.caller == .other {
-                throw OperationError("the tokens at \(path) belong to the service", hint: "use sudo", kind: .refused)
-            }
-            let tokens = try WebAccess.readTokens(at: path) ?? Self.create(at: path, for: directory)
-            if json {
-                let document = JSONValue.object([
-                    ("file", .text(path)), ("read", .text(tokens.read)), ("operator", .text(tokens.operating)),
-                ])
-                Output.resultLine(document.line)
-                return 0
-            }
-            let address = Self.address(configuration, flag: http)
-            Output.resultLine("read-only: \(address)/?token=\(tokens.read)")
-            Output.resultLine("operator:  \(address)/?token=\(tokens.operating)")
-            return 0
+        let configuration = try NodeConfiguration.found(flag: config)
+        let directory = DataDirectories.locate(
+            flag: dataDir, environment: ProcessInfo.processInfo.environment, configuration)
+        let path = WebAccess.tokenFile(configuration, directory: directory)
+        if SystemService(directory: directory)?.caller == .other {
+            throw OperationError("the tokens at \(path) belong to the service", hint: "use sudo", kind: .refused)
         }
+        let tokens = try WebAccess.readTokens(at: path) ?? Self.create(at: path, for: directory)
+        if json {
+            return Output.resultLine([
+                ("file", .text(path)), ("read", .text(tokens.read)), ("operator", .text(tokens.operating)),
+            ])
+        }
+        let address = Self.address(configuration, flag: http)
+        Output.resultLine("read-only: \(address)/?token=\(tokens.read)")
+        Output.resultLine("operator:  \(address)/?token=\(tokens.operating)")
     }
 
     private static func create(at path: String, for directory: String) throws -> AccessTokens {

@@ -10,8 +10,8 @@ import Operations
 import Results
 import SystemSupport
 
-package struct JoinCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct JoinCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "join", abstract: "Start a node and join a cluster, or tell the running node to join.",
         discussion: """
             Joins through any of the seeds (default port: 7400) and retries until one responds. If a node is already \
@@ -25,15 +25,15 @@ package struct JoinCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: ArgumentHelp("Existing cluster members, as HOST or HOST:PORT.", valueName: "seed"))
-    package var seeds: [String] = []
+    var seeds: [String] = []
 
-    @OptionGroup package var options: RunOptions
+    @OptionGroup var options: RunOptions
 
     @Option(help: ArgumentHelp("Give up if no seed responds within this time.", valueName: "time"))
-    package var timeout: TimeSpan?
+    var timeout: TimeSpan?
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
     /// How long the command waits for a running node to join when no --timeout is given.
     private static let defaultTimeout = Duration.seconds(60)
@@ -42,9 +42,7 @@ package struct JoinCommand: AsyncParsableCommand {
     /// How long a node that has given up joining gets to close its ledger and exit.
     private static let endTimeout = Duration.seconds(10)
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         guard !seeds.isEmpty else { throw ValidationError("Specify a SEED: any node in the cluster.") }
         guard seeds.count <= Limits.seedCount else {
             throw ValidationError("Specify at most \(Limits.seedCount) seeds.")
@@ -54,37 +52,33 @@ package struct JoinCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let configuration = try options.configuration()
-            let directory = options.dataDirectory(configuration)
-            var ignored = startFlags + (options.config == nil ? [] : ["a change of --config"])
-            if let service = SystemService(directory: directory), service.isManaged, service.caller == .root {
-                if try await prepare(service, configuration) { ignored.removeAll { $0 == "--key" } }
-            } else if await NodeClient.processID(dataDirectory: directory) == nil {
-                return try await start(configuration, in: directory)
-            }
-            guard KeyFile.isLoaded(in: directory) else { throw missingKey(directory) }
-            if !ignored.isEmpty {
-                Output.message(
-                    "note: the node is already running; \(ignored.joined(separator: ", ")) would require a restart, "
-                        + "and a second node its own --data-dir")
-            }
-            report(try await tell(directory))
-            return 0
+    func run() async throws {
+        let configuration = try options.configuration()
+        let directory = options.dataDirectory(configuration)
+        var ignored = startFlags + (options.config == nil ? [] : ["a change of --config"])
+        if let service = SystemService(directory: directory), service.isManaged, service.caller == .root {
+            if try await prepare(service, configuration) { ignored.removeAll { $0 == "--key" } }
+        } else if await NodeClient.processID(dataDirectory: directory) == nil {
+            return try await start(configuration, in: directory)
         }
+        guard KeyFile.isLoaded(in: directory) else { throw missingKey(directory) }
+        if !ignored.isEmpty {
+            Output.message(
+                "note: the node is already running; \(ignored.joined(separator: ", ")) would require a restart, "
+                    + "and a second node its own --data-dir")
+        }
+        report(try await tell(directory))
     }
 
     /// Runs a node that joins.
-    private func start(_ configuration: NodeConfiguration, in directory: String) async throws -> Int32 {
+    private func start(_ configuration: NodeConfiguration, in directory: String) async throws {
         try await StartCommand.yieldToService(in: directory)
         var node = try options.nodeOptions(configuration, seeds: seeds)
         node.isJoining = true
         node.joinTimeout = timeout?.duration
-        return try await StartCommand.leavingNothingOnFailure(node) {
+        try await StartCommand.leavingNothingOnFailure(node) {
             if options.detach { return try await joinDetached(node) }
             try await StartCommand.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
-            return 0
         }
     }
 
@@ -133,7 +127,7 @@ package struct JoinCommand: AsyncParsableCommand {
     }
 
     /// Starts a node in the background and says what it joined.
-    private func joinDetached(_ node: NodeOptions) async throws -> Int32 {
+    private func joinDetached(_ node: NodeOptions) async throws {
         let process = try await StartCommand.startDetached(node, says: false)
         let deadline: ContinuousClock.Instant? = timeout.map { .now + $0.duration - Self.answerMargin }
         let log = StartCommand.logPath(of: node)
@@ -141,7 +135,6 @@ package struct JoinCommand: AsyncParsableCommand {
             let joined = try await tell(node.dataDirectory)
             StartCommand.sayReady(node, process)
             report(joined)
-            return 0
         } catch {
             let failure = OperationError(from: error)
             // With a timeout the node itself gives up too, at about the same time.
@@ -165,13 +158,13 @@ package struct JoinCommand: AsyncParsableCommand {
 }
 
 /// What was joined, for people and for programs.
-package enum JoinText {
-    package static func text(_ response: JoinResult) -> String {
+enum JoinText {
+    static func text(_ response: JoinResult) -> String {
         "joined cluster \(HumanText.printable(response.cluster)) through \(HumanText.printable(response.through)): "
-            + "\(HumanText.count(response.members)) \(response.members == 1 ? "member" : "members")"
+            + HumanText.count(response.members, "member")
     }
 
-    package static func json(_ response: JoinResult) -> JSONValue {
+    static func json(_ response: JoinResult) -> JSONValue {
         .object([
             ("cluster", .text(response.cluster)), ("through", .text(response.through)),
             ("members", .unsigned(response.members)),

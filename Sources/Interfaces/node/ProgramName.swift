@@ -81,7 +81,7 @@ extension RootCommand {
             var command = try await parseCommandLine()
             try await checkRepeatedOptions(of: type(of: command))
             if var command = command as? any AsyncParsableCommand {
-                try await command.run()
+                try await runCommand(&command)
             } else {
                 try command.run()
             }

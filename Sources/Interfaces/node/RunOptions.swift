@@ -16,51 +16,49 @@ import Operations
 import WorkerPool
 
 /// How to run a node.
-package struct RunOptions: ParsableArguments {
+struct RunOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The node's data directory.", valueName: "dir"))
-    package var dataDir: String?
+    var dataDir: String?
 
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
-    package var config: String?
+    var config: String?
 
     @Option(
         help: ArgumentHelp(
             "Address to listen on, TCP and UDP (default: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without).",
             valueName: "addr:port"))
-    package var listen: String?
+    var listen: String?
 
     @Option(help: ArgumentHelp("Address to advertise to other nodes (for NAT and containers).", valueName: "addr:port"))
-    package var advertise: String?
+    var advertise: String?
 
     @Option(help: "Node name (default: the host name).")
-    package var name: String?
+    var name: String?
 
     @Option(help: "The node's failure domain, such as a rack (default: $NODE_ZONE, or the cloud's zone).")
-    package var zone: String?
+    var zone: String?
 
     @Option(help: ArgumentHelp("Hourly cost of this machine in dollars, shown by `node status`.", valueName: "dollars"))
-    package var costPerHour: Double?
+    var costPerHour: Double?
 
     @Option(
         name: OptionNames.all("--workers"),
         help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
-    package var workers: Int?
+    var workers: Int?
 
     @Option(
         help: ArgumentHelp("Cluster key file (default: cluster.key in the data directory).", valueName: "file"))
-    package var key: String?
+    var key: String?
 
     @Option(
         name: .customLong("http"), defaultAsFlag: WebAccess.standardAddress,
         help: ArgumentHelp("Serve the dashboard and /metrics on this port or address.", valueName: "[addr:]port"))
-    package var http: String?
+    var http: String?
 
     @Flag(help: "Run in the background; print the PID and log file once the node is ready.")
-    package var detach = false
+    var detach = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         for (flag, text) in [("--listen", listen), ("--advertise", advertise)] {
             // Port 0 lets the system choose; what others are told must be a port.
             if let text, !AddressText.isAddress(text, allowsAnyPort: flag == "--listen") {
@@ -191,20 +189,20 @@ package struct RunOptions: ParsableArguments {
 // MARK: Cluster setup
 
 /// The settings with which a node joins a cluster: its seeds, addresses, zone and key file.
-package struct ClusterSetup: Hashable, Sendable {
-    package var seeds: [String]
+struct ClusterSetup: Hashable, Sendable {
+    var seeds: [String]
     /// Nil: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without.
-    package var listen: String?
-    package var advertise: String?
-    package var zone: String
+    var listen: String?
+    var advertise: String?
+    var zone: String
     /// A file that was named; nil looks for `cluster.key` in the data directory.
-    package var keyFile: String?
+    var keyFile: String?
 }
 
 extension RunOptions {
     /// Returns the node's cluster setup, in which flags override the configuration. Throws `OperationError` if the
     /// named key file is missing, or if the node has no cluster key but would be reachable or would join others.
-    package func setup(
+    func setup(
         _ configuration: NodeConfiguration, seeds named: [String], directory: String,
         environment: [String: String] = [:], exists: (_ path: String) -> Bool
     ) throws -> ClusterSetup {

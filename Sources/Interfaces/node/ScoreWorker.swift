@@ -26,7 +26,7 @@ enum ScoreWorker {
                 scores.append(TextScore(truth: truth.pages.joined(separator: "\n"), text: page.text))
             }
             let pages: JSONValue = .array(scores.map { .object($0.members) })
-            Output.resultLine(JSONValue.object((TextScore(of: scores)?.members ?? []) + [("pages", pages)]).line)
+            Output.resultLine((TextScore(of: scores)?.members ?? []) + [("pages", pages)])
             return 0
         } catch {
             Output.message("\(error)")

@@ -18,8 +18,8 @@ import SystemPackage
 import SystemSupport
 import WorkerPool
 
-package struct StartCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct StartCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start a node.",
         discussion: """
             Runs in the foreground unless --detach is given. Without configured seeds, the node starts a new cluster. \
@@ -28,47 +28,42 @@ package struct StartCommand: AsyncParsableCommand {
             Example: node start --data-dir /srv/ocr --workers 8
             """)
 
-    @OptionGroup package var options: RunOptions
+    @OptionGroup var options: RunOptions
 
     /// A file that `node run` has locked: the node is for that command alone, and ends with it.
     @Option(help: .hidden)
-    package var serves: String?
+    var serves: String?
 
     /// Whether the data directory of such a node is a `ScratchFolder`, which goes with it.
     @Flag(help: .hidden)
-    package var scratch = false
+    var scratch = false
 
     /// Whether such a node gets a single file, which no other can equal.
     @Flag(help: .hidden)
-    package var noReuse: Bool = false
+    var noReuse: Bool = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            var configuration = try options.configuration()
-            try await Self.yieldToService(in: options.dataDirectory(configuration))
-            var readersOf: String?
-            if serves != nil {
-                configuration = PrivateNode.configuration(configuration)
-                readersOf = try Self.readersDirectory(options.dataDirectory(configuration), options.config)
-            }
-            var node = try options.nodeOptions(configuration, seeds: [], readersOf: readersOf)
-            if let serves {
-                node.cloud = nil
-                node.workers.startsOnDemand = true
-                if noReuse { node.reusesResults = false }
-                Self.endWhenReleased(serves)
-            }
-            return try await Self.leavingNothingOnFailure(node) {
-                if options.detach {
-                    _ = try await Self.startDetached(node)
-                } else {
-                    try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
-                    // After a failure its command still reads the log, and removes the folder itself.
-                    if serves != nil, scratch { ScratchFolder.remove(Array(node.dataDirectory.utf8)) }
-                }
-                return 0
+    func run() async throws {
+        var configuration = try options.configuration()
+        try await Self.yieldToService(in: options.dataDirectory(configuration))
+        var readersOf: String?
+        if serves != nil {
+            configuration = PrivateNode.configuration(configuration)
+            readersOf = try Self.readersDirectory(options.dataDirectory(configuration), options.config)
+        }
+        var node = try options.nodeOptions(configuration, seeds: [], readersOf: readersOf)
+        if let serves {
+            node.cloud = nil
+            node.workers.startsOnDemand = true
+            if noReuse { node.reusesResults = false }
+            Self.endWhenReleased(serves)
+        }
+        try await Self.leavingNothingOnFailure(node) {
+            if options.detach {
+                _ = try await Self.startDetached(node)
+            } else {
+                try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
+                // After a failure its command still reads the log, and removes the folder itself.
+                if serves != nil, scratch { ScratchFolder.remove(Array(node.dataDirectory.utf8)) }
             }
         }
     }
@@ -107,11 +102,10 @@ package struct StartCommand: AsyncParsableCommand {
     }
 
     /// Removes the data directory if `start` creates it and then fails: later commands would take it for a node's.
-    static func leavingNothingOnFailure(_ options: NodeOptions, _ start: () async throws -> Int32) async throws -> Int32
-    {
+    static func leavingNothingOnFailure(_ options: NodeOptions, _ start: () async throws -> Void) async throws {
         let isNew = FileStatus(options.dataDirectory) == nil && errno == ENOENT
         do {
-            return try await start()
+            try await start()
         } catch {
             guard isNew, DataDirectories.removeIfUnused(options.dataDirectory), options.logFile == nil,
                 let failure = error as? OperationError
@@ -209,16 +203,12 @@ package struct StartCommand: AsyncParsableCommand {
     ///
     /// - Parameter says: whether it is said that the node is ready; one that joins is not before it has.
     static func startDetached(_ options: NodeOptions, says: Bool = true) async throws -> SpawnedProcess {
-        let context = OperationContext(
-            dataDirectory: .success(Array(options.dataDirectory.utf8)), configurationFile: nil,
-            environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0],
-            report: { Output.show($0) })
         // The node says it only in its log.
         if let warning = KeyFile.warning(about: options.keyFile, in: options.dataDirectory) {
             Output.show(.warning(warning))
         }
         let arguments = CommandLine.arguments.dropFirst().filter { $0 != "--detach" }
-        let process = try await context.spawnNode(
+        let process = try await OperationContext(configurationFile: nil).spawnNode(
             Array(arguments), dataDirectory: options.dataDirectory, logPath: logPath(of: options))
         if says { sayReady(options, process) }
         return process

@@ -8,9 +8,7 @@ internal import FoundationEssentials
 enum OutputCodec {
     /// Throws when there is no memory for it.
     static func encode(_ output: OutputBody) throws(ResultCodecError) -> Ocr_V1_OutputMessage {
-        let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(output.bytes.count)) { buffer, count in
-            count = zstandard_pack(output.bytes, output.bytes.count, buffer.baseAddress, buffer.count)
-        }
+        let packed = Zstandard.pack(output.bytes)
         guard !packed.isEmpty else { throw ResultCodecError("output \(output.kind.rawValue) cannot be packed") }
         var message = Ocr_V1_OutputMessage()
         message.kind = output.kind.rawValue
@@ -23,15 +21,12 @@ enum OutputCodec {
         let kind = try kind(of: message)
         let packed = Array(message.zstandard)
         let size = zstandard_declared_size(packed, packed.count)
-        guard (0...Int64(limit)).contains(size), let byteCount = Int(exactly: size) else {
+        guard (0...Int64(limit)).contains(size) else {
             throw ResultCodecError("output \(kind.rawValue) that claims \(size) bytes")
         }
-        var isSound = false
-        let bytes = [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
-            isSound = zstandard_unpack(packed, packed.count, buffer.baseAddress, byteCount) == 0
-            count = isSound ? byteCount : 0
+        guard let bytes = Zstandard.unpack(packed, sizes: 0...limit) else {
+            throw ResultCodecError("output \(kind.rawValue) is damaged")
         }
-        guard isSound else { throw ResultCodecError("output \(kind.rawValue) is damaged") }
         return OutputBody(kind: kind, bytes: bytes)
     }
 

@@ -30,6 +30,13 @@ package final class MonotonicCondition: @unchecked Sendable {
 
     package func lock() { pthread_mutex_lock(mutex) }
     package func unlock() { pthread_mutex_unlock(mutex) }
+
+    package func withLock<Value>(_ body: () -> Value) -> Value {
+        lock()
+        defer { unlock() }
+        return body()
+    }
+
     /// Wakes one waiting thread.
     package func signal() { pthread_cond_signal(condition) }
     /// Wakes all waiting threads.

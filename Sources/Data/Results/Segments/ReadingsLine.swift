@@ -56,15 +56,13 @@ package struct ReadingsLine: Decodable {
     static func line(of record: ExportRecord, epoch: UInt32) -> [UInt8]? {
         let pages = record.result?.pages ?? []
         guard pages.contains(where: { !$0.notes.readings.isEmpty }) else { return nil }
-        var bytes: [UInt8] = []
-        JSONValue.object([
+        return JSONValue.object([
             ("job", .text(record.job)), ("source", .text(record.source.text)), ("batch", .text(record.batch)),
             ("outcome", .text(record.outcome.name)), ("first_page", JSONValue(record.page)),
             ("last_page", JSONValue(record.lastPage)), ("epoch", .unsigned(0)), ("digest", .null),
             ("readings_epoch", .unsigned(UInt64(epoch))),
             ("page_results", .array(pages.map { .object(ExportRecord.readings(of: $0.notes)) })),
-        ]).write(to: &bytes)
-        return bytes + [0x0A]
+        ]).bytes
     }
 
     /// Adds to what the line with the text says.

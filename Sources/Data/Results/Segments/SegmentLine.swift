@@ -50,22 +50,19 @@ package struct SegmentRecord: Hashable, Sendable {
             let texts: [String] = pages.map { Data($0.corrected?.bytes ?? []).base64EncodedString() }
             stored.append(("page_corrections", .array(texts.map(JSONValue.text))))
         }
-        var bytes: [UInt8] = []
-        JSONValue.object(
+        return JSONValue.object(
             record.columns + record.details + [
                 ("epoch", .unsigned(UInt64(epoch))), ("digest", JSONValue(digest?.hex)),
                 ("first_page", JSONValue(record.page)), ("last_page", JSONValue(record.lastPage)),
                 ("source_version", JSONValue(record.version.map { String($0, radix: 16) })),
                 ("outputs", .object(outputs)),
             ] + stored
-        ).write(to: &bytes)
-        bytes.append(0x0A)
-        return bytes
+        ).bytes
     }
 
     /// Reads what `line` wrote; its end may be missing. Throws for anything else.
     package init(line: [UInt8]) throws(ExportError) {
-        let fields = try SegmentFields(line)
+        let fields = try SegmentFields.read(line)
         let result = fields.outcome == Outcome.done.name ? try fields.result : nil
         self.init(
             record: ExportRecord(
@@ -213,13 +210,12 @@ struct SegmentFields: Decodable {
     let firstPage: Int?
     let lastPage: Int?
     let sourceVersion: String?
-    let outputs: [String: String]
+    let outputs: [String: String]?
     /// One for each page, or none.
-    let pageModels: [Data]
-    let pageCorrections: [Data]
+    let pageModels: [Data]?
+    let pageCorrections: [Data]?
     /// Where there is more than one; else the line itself is the page.
-    let pageResults: [ReadPage]?
-    let onlyPage: ReadPage?
+    var pageResults: [ReadPage]?
 
     enum CodingKeys: String, CodingKey {
         case job, source, batch, outcome, language, attempts, reason, node, pages, sha256, engine, models, profile,
@@ -232,36 +228,18 @@ struct SegmentFields: Decodable {
         case pageCorrections = "page_corrections"
     }
 
-    init(from decoder: any Decoder) throws {
-        let values = try decoder.container(keyedBy: CodingKeys.self)
-        job = try values.decode(String.self, forKey: .job)
-        source = try values.decode(String.self, forKey: .source)
-        batch = try values.decode(String.self, forKey: .batch)
-        outcome = try values.decode(String.self, forKey: .outcome)
-        language = try values.decode(String.self, forKey: .language)
-        attempts = try values.decode(Int.self, forKey: .attempts)
-        reason = try values.decodeIfPresent(String.self, forKey: .reason)
-        node = try values.decodeIfPresent(String.self, forKey: .node)
-        pages = try values.decodeIfPresent(Int.self, forKey: .pages)
-        sha256 = try values.decodeIfPresent(String.self, forKey: .sha256)
-        engine = try values.decodeIfPresent(String.self, forKey: .engine)
-        models = try values.decodeIfPresent(String.self, forKey: .models)
-        profile = try values.decodeIfPresent(String.self, forKey: .profile)
-        milliseconds = try values.decodeIfPresent(Int.self, forKey: .milliseconds)
-        reused = try values.decodeIfPresent(String.self, forKey: .reused)
-        epoch = try values.decode(UInt32.self, forKey: .epoch)
-        digest = try values.decodeIfPresent(String.self, forKey: .digest)
-        firstPage = try values.decodeIfPresent(Int.self, forKey: .firstPage)
-        lastPage = try values.decodeIfPresent(Int.self, forKey: .lastPage)
-        sourceVersion = try values.decodeIfPresent(String.self, forKey: .sourceVersion)
-        outputs = try values.decodeIfPresent([String: String].self, forKey: .outputs) ?? [:]
-        pageModels = try values.decodeIfPresent([Data].self, forKey: .pageModels) ?? []
-        pageCorrections = try values.decodeIfPresent([Data].self, forKey: .pageCorrections) ?? []
-        pageResults = try values.decodeIfPresent([ReadPage].self, forKey: .pageResults)
-        onlyPage = outcome == Outcome.done.name && pageResults == nil ? try ReadPage(from: decoder) : nil
+    /// The fields, in which a done job has `pageResults` even if the line itself is its page.
+    private struct Line: Decodable {
+        var fields: SegmentFields
+
+        init(from decoder: any Decoder) throws {
+            fields = try SegmentFields(from: decoder)
+            guard fields.outcome == Outcome.done.name, fields.pageResults == nil else { return }
+            fields.pageResults = [try ReadPage(from: decoder)]
+        }
     }
 
-    init(_ line: [UInt8]) throws(ExportError) { self = try Self.decode(line) }
+    static func read(_ line: [UInt8]) throws(ExportError) -> SegmentFields { try (decode(line) as Line).fields }
 
     static func decode<Value: Decodable>(_ line: [UInt8]) throws(ExportError) -> Value {
         do {
@@ -277,7 +255,7 @@ struct SegmentFields: Decodable {
             guard let sha256, let source = HexText.bytes(sha256), let engine, let models, let profile else {
                 throw ExportError("the line of job \(job) in the sink has no result")
             }
-            var results = (pageResults ?? [onlyPage].compactMap(\.self)).map { read in
+            var results = (pageResults ?? []).map { read in
                 let page = read.page
                 var notes = PageNotes(
                     damage: page.damage, isUnread: page.unread == true, hasUnreadInk: page.unreadInk == true,
@@ -297,13 +275,13 @@ struct SegmentFields: Decodable {
                     findings: page.findings,
                     notes: notes)
             }
-            for (index, model) in zip(results.indices, pageModels) { results[index].model = Array(model) }
-            for (index, bytes) in zip(results.indices, pageCorrections) {
+            for (index, model) in zip(results.indices, pageModels ?? []) { results[index].model = Array(model) }
+            for (index, bytes) in zip(results.indices, pageCorrections ?? []) {
                 results[index].corrected = CorrectedPage(bytes: bytes)
             }
             var bodies: [OutputBody] = []
             for kind in Profile.Output.allCases {
-                guard let text = outputs[kind.rawValue] else { continue }
+                guard let text = outputs?[kind.rawValue] else { continue }
                 guard let data = Data(base64Encoded: text) else {
                     throw ExportError("the output \(kind.rawValue) of job \(job) in the sink is damaged")
                 }

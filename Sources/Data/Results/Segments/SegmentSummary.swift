@@ -5,7 +5,6 @@
 //
 // Invariant: a summary is written before its segment and counts only where the segment exists.
 
-internal import CCompression
 import ClusterModel
 internal import Wire
 
@@ -97,21 +96,14 @@ package struct SegmentSummary: Sendable {
 
     /// The bytes of the file.
     package func finish() throws(ExportError) -> [UInt8] {
-        let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(entries.count)) { buffer, count in
-            count = zstandard_pack(entries, entries.count, buffer.baseAddress, buffer.count)
-        }
+        let packed = Zstandard.pack(entries)
         guard !packed.isEmpty else { throw ExportError("there is no memory to compress the summary of a segment") }
         return packed
     }
 
     /// The jobs of a file, each with the bytes of its entry. Throws for a damaged file.
     package static func read(_ packed: [UInt8]) throws(ExportError) -> [(job: SinkEntry, bytes: ArraySlice<UInt8>)] {
-        let size = Int(zstandard_declared_size(packed, packed.count))
-        guard (1...byteLimit).contains(size) else { throw ExportError("it is damaged") }
-        let entries = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-            count = zstandard_unpack(packed, packed.count, buffer.baseAddress, size) == 0 ? size : 0
-        }
-        guard !entries.isEmpty else { throw ExportError("it is damaged") }
+        guard let entries = Zstandard.unpack(packed, sizes: 1...byteLimit) else { throw ExportError("it is damaged") }
         var jobs: [(job: SinkEntry, bytes: ArraySlice<UInt8>)] = []
         var rest = entries[...]
         while !rest.isEmpty {

@@ -39,7 +39,7 @@ extension Overview {
             warnings.append(
                 ProblemRow(
                     text:
-                        "two nodes produced different results for \(HumanText.count(jobs)) \(jobs == 1 ? "file" : "files")",
+                        "two nodes produced different results for \(HumanText.count(jobs, "file"))",
                     cure: "`node verify` shows which nodes disagree, and why", nodes: []))
         }
         return warnings

@@ -3,29 +3,31 @@
 import ClusterModel
 import Results
 
-/// Gives what the pages show. Every call may take as long as the cluster needs to answer, and throws `OperationError`.
+/// Gives what the pages show. Every call may take as long as the cluster needs to answer.
 package protocol Answers: Sendable {
-    func overview() async throws(OperationError) -> Overview
+    /// Says of an error what a page, or a caller of the API, can be shown.
+    func explain(_ error: any Error) -> OperationError
+    func overview() async throws -> Overview
     /// Returns the values that this node exposes at `/metrics`.
-    func metrics() async throws(OperationError) -> NodeMetrics
-    func batch(_ name: String) async throws(OperationError) -> BatchAnswer
-    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer
+    func metrics() async throws -> NodeMetrics
+    func batch(_ name: String) async throws -> BatchAnswer
+    func files(_ question: FilesQuestion) async throws -> FilesAnswer
     /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about
     /// `tables`: `csv` is always written for Excel.
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool, style: DocumentStyle)
-        async throws(OperationError) -> Download
+    func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
+        async throws -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
-    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer
-    func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer
-    func picture(_ question: PageQuestion) async throws(OperationError) -> Picture
+    func review(_ question: ReviewQuestion) async throws -> ReviewAnswer
+    func page(_ question: PageQuestion) async throws -> PageAnswer
+    func picture(_ question: PageQuestion) async throws -> Picture
     /// A small picture, for lists.
-    func thumbnail(_ question: PageQuestion) async throws(OperationError) -> Picture
+    func thumbnail(_ question: PageQuestion) async throws -> Picture
     /// Recognises a finished page once more to learn where its words are. Its stored result stays as it is.
-    func words(_ question: PageQuestion) async throws(OperationError) -> PageWords
-    func uploadOptions() async throws(OperationError) -> UploadOptions
-    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer
-    func node(_ name: String) async throws(OperationError) -> NodeAnswer
-    func change(_ change: Change) async throws(OperationError) -> ChangeAnswer
+    func words(_ question: PageQuestion) async throws -> PageWords
+    func uploadOptions() async throws -> UploadOptions
+    func search(_ question: SearchQuestion) async throws -> SearchAnswer
+    func node(_ name: String) async throws -> NodeAnswer
+    func change(_ change: Change) async throws -> ChangeAnswer
 }
 
 /// A value that is written as null where it is not known; left to itself, Swift leaves its key out.

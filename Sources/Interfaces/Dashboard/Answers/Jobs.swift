@@ -7,29 +7,23 @@ package struct FailureSummary: Encodable, Hashable, Sendable {
     package static let exampleCount = 5
 
     /// The largest first.
-    package var groups: [FailureGroup]
+    package var groups: [FailureGroup] = []
     /// Jobs in the groups.
-    package var counted: UInt64
+    package var counted: UInt64 = 0
     /// Jobs that have failed.
-    package var total: UInt64
+    package var total: UInt64 = 0
 
-    package init(groups: [FailureGroup] = [], counted: UInt64 = 0, total: UInt64 = 0) {
-        self.groups = groups
-        self.counted = counted
-        self.total = total
-    }
+    package init() {}
 
     /// Groups jobs by their reason, keeping a few of each.
     package init(_ jobs: some Sequence<JobRow>, total: UInt64) {
         var groups: [String: FailureGroup] = [:]
-        var counted: UInt64 = 0
         for job in jobs {
             let reason = job.reason ?? "unknown"
             counted += 1
             groups[reason, default: FailureGroup(reason: reason)].add(job)
         }
         self.groups = groups.values.sorted { ($1.count, $0.reason) < ($0.count, $1.reason) }
-        self.counted = counted
         // Jobs may have failed since they were counted.
         self.total = max(total, counted)
     }
@@ -40,8 +34,6 @@ package struct FailureGroup: Encodable, Hashable, Sendable {
     package var reason: String
     package var count: UInt64 = 0
     package var examples: [JobRow] = []
-
-    package init(reason: String) { self.reason = reason }
 
     fileprivate mutating func add(_ job: JobRow) {
         count += 1

@@ -232,6 +232,8 @@ extension Response {
         return response
     }
 
+    package init(_ picture: Picture) { self.init(picture.bytes, type: picture.format.rawValue) }
+
     package init(_ bytes: [UInt8], type: String, status: HTTPResponse.Status = .ok) {
         self.init(
             status: status, headers: [.contentType: type], body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))

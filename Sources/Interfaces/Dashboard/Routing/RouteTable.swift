@@ -35,6 +35,8 @@ struct RouteTable: Sendable {
 
     let routes: [Route]
     let spell: Spelling
+    /// See `Answers.explain`.
+    let explain: @Sendable (any Error) -> OperationError
 
     /// The routes of a path, whatever their methods.
     private func matches(of path: String) -> [Match] {
@@ -74,7 +76,7 @@ struct RouteTable: Sendable {
             }
             return response
         } catch {
-            return audience.response(to: (error as? OperationError ?? OperationError("\(error)")).spelled(by: spell))
+            return audience.response(to: explain(error).spelled(by: spell))
         }
     }
 }

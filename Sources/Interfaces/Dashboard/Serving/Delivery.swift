@@ -3,6 +3,7 @@
 import ClusterModel
 import Hummingbird
 import NIOCore
+import Results
 import Synchronization
 
 /// Sends a file while it is made, and ends with a reader who takes nothing any more: a download that somebody has paused
@@ -21,8 +22,10 @@ package struct Delivery: Sendable {
     }
 
     /// The export of a batch, which a browser saves under the batch's name.
-    package func response(of download: Download, batch: String, format: Download.Format, isPartial: Bool) -> Response {
-        response(of: download, type: format.type, fileName: batch + (isPartial ? ".partial" : "") + format.ending)
+    package func response(of download: Download, batch: String, format: ExportFormat, isPartial: Bool) -> Response {
+        response(
+            of: download, type: format.mediaType,
+            fileName: batch + (isPartial ? ".partial" : "") + format.downloadEnding)
     }
 
     /// A file that a browser saves instead of showing it.

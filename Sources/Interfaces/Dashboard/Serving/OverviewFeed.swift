@@ -23,7 +23,7 @@ final class OverviewFeed: Service {
         /// When the cluster last answered a poll.
         var polledAt: ContinuousClock.Instant?
         /// The poll in progress, which concurrent callers of `recent()` share.
-        var poll: Task<Result<ByteBuffer, OperationError>, Never>?
+        var poll: Task<ByteBuffer, any Error>?
         var newest: (document: Document, json: ByteBuffer)?
         var toldAt: ContinuousClock.Instant?
         var keptAt: ContinuousClock.Instant
@@ -86,30 +86,30 @@ final class OverviewFeed: Service {
     }
 
     /// The overview as JSON, an interval old at most: however many pages come at once, the cluster is asked once.
-    func recent() async throws(OperationError) -> ByteBuffer {
+    func recent() async throws -> ByteBuffer {
         let poll = state.withLock { state in
             if let poll = state.poll { return poll }
-            let poll = Task { [self] in await pollWhenDue() }
+            let poll = Task { [self] in try await pollWhenDue() }
             state.poll = poll
             return poll
         }
-        return try await poll.value.get()
+        return try await poll.value
     }
 
     /// Returns the latest overview if it is less than an interval old, and otherwise polls the cluster.
-    private func pollWhenDue() async -> Result<ByteBuffer, OperationError> {
+    private func pollWhenDue() async throws -> ByteBuffer {
         defer { state.withLock { $0.poll = nil } }
         let now = ContinuousClock.now
         let known = state.withLock { state in
             state.polledAt.flatMap { now - $0 < interval ? state.newest?.json : nil }
         }
-        if let known { return .success(known) }
-        do throws(OperationError) { return .success(try await poll()) } catch { return .failure(error) }
+        if let known { return known }
+        return try await poll()
     }
 
     /// Polls the cluster now and returns the overview as JSON. Followers get it too if it has changed, or if they have
     /// had nothing for `signInterval`.
-    func poll() async throws(OperationError) -> ByteBuffer {
+    func poll() async throws -> ByteBuffer {
         let overview = try await answers.overview()
         let now = ContinuousClock.now
         let (document, known) = state.withLock { state in

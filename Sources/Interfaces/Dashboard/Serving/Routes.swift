@@ -35,7 +35,7 @@ struct Routes: Sendable {
     /// Whoever has seen more pages than that knows where to draw the line.
     private static let offsets = 0...9_500
 
-    var table: RouteTable { RouteTable(routes: dashboard + api, spell: spell) }
+    var table: RouteTable { RouteTable(routes: dashboard + api, spell: spell, explain: answers.explain) }
 
     func router() -> Router<VisitContext> {
         let router = Router(context: VisitContext.self, options: .autoGenerateHeadEndpoints)
@@ -68,7 +68,7 @@ struct Routes: Sendable {
             .optional("q", .text(0...Self.filterLength)), .optional("after", .text()),
         ]
         let download: [Schema.Field] = [
-            .required("batch", .text()), .required("format", .choice(Download.Format.allCases.map(\.rawValue))),
+            .required("batch", .text()), .required("format", .choice(ExportFormat.allCases.map(\.rawValue))),
             .optional("partial", .flag),
         ]
         let review: [Schema.Field] = [
@@ -87,7 +87,7 @@ struct Routes: Sendable {
             Self.get("/api/session") {
                 try Self.json(Session(pageToken: rules.pageToken, mayChange: $0.role == .operating))
             },
-            Self.get("/api/overview") { _ in Self.response("application/json", try await feed.poll()) },
+            Self.get("/api/overview") { _ in Response(Array(buffer: try await feed.poll()), type: "application/json") },
             Self.get("/api/events") { _ in try await events() },
             Self.get("/api/batch", [name]) { try Self.json(await answers.batch($0.text("name") ?? "")) },
             Self.get("/api/node", [name]) { try Self.json(await answers.node($0.text("name") ?? "")) },
@@ -109,14 +109,8 @@ struct Routes: Sendable {
                 return try Self.json(await answers.search(question))
             },
             Self.get("/api/page", page) { try Self.json(await answers.page(Self.page(of: $0))) },
-            Self.get("/api/picture", page) { call in
-                let picture: Picture = try await answers.picture(Self.page(of: call))
-                return Response(picture.bytes, type: picture.format.rawValue)
-            },
-            Self.get("/api/thumbnail", page) { call in
-                let picture: Picture = try await answers.thumbnail(Self.page(of: call))
-                return Response(picture.bytes, type: picture.format.rawValue)
-            },
+            Self.get("/api/picture", page) { Response(try await answers.picture(Self.page(of: $0))) },
+            Self.get("/api/thumbnail", page) { Response(try await answers.thumbnail(Self.page(of: $0))) },
             Self.get("/api/words", page) { try Self.json(await answers.words(Self.page(of: $0))) },
             Self.get("/api/upload-options") { _ in try Self.json(await answers.uploadOptions()) },
             Route(method: .post, path: Self.changePath, role: .operating) { try await change($0) },
@@ -157,7 +151,7 @@ struct Routes: Sendable {
     /// A batch as a file; a browser saves it under the name of the batch.
     private func export(_ call: Call) async throws -> Response {
         let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
-        let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
+        let format: ExportFormat = call.text("format").flatMap(ExportFormat.init(rawValue:)) ?? .jsonl
         let download = try await answers.download(
             batch, as: format, isPartial: isPartial, style: DocumentStyle(isForExcel: true))
         return Delivery(connection: call.connection, timeout: timeout).response(
@@ -189,16 +183,10 @@ struct Routes: Sendable {
     }
 
     private static func json(_ answer: some Encodable) throws -> Response {
-        response("application/json", ByteBuffer(bytes: try JSONText.data(answer)))
+        Response(Array(try JSONText.data(answer)), type: "application/json")
     }
 
     static func file(_ file: StaticFile, status: HTTPResponse.Status = .ok) -> Response {
-        response(file.type, file.body, status: status)
-    }
-
-    private static func response(
-        _ type: String, _ body: ByteBuffer, status: HTTPResponse.Status = .ok
-    ) -> Response {
-        Response(status: status, headers: [.contentType: type], body: ResponseBody(byteBuffer: body))
+        Response(file.body, type: file.type, status: status)
     }
 }

@@ -1,22 +1,16 @@
 // What browsers load besides the answers. The files are in the binary (Package.swift: `embedInCode`).
 
-import NIOCore
-
 struct StaticFile: Sendable {
     let type: String
-    let body: ByteBuffer
-
-    private init(_ type: String, _ bytes: [UInt8]) {
-        self.type = type
-        body = ByteBuffer(bytes: bytes)
-    }
+    let body: [UInt8]
 
     /// The document of all pages; its modules fill it by the address.
     ///
     /// - Parameter program: the name of this program in commands.
     static func shell(program: String) -> StaticFile {
         let document = String(decoding: PackageResources.shell_html, as: UTF8.self)
-        return StaticFile("text/html; charset=utf-8", Array(document.replacing("PROGRAM", with: program).utf8))
+        return StaticFile(
+            type: "text/html; charset=utf-8", body: Array(document.replacing("PROGRAM", with: program).utf8))
     }
 
     /// Asks for a token.
@@ -25,13 +19,13 @@ struct StaticFile: Sendable {
     static func login(program: String, isWrong: Bool) -> StaticFile {
         let document = String(decoding: PackageResources.login_html, as: UTF8.self).replacing("PROGRAM", with: program)
         let shown: String = isWrong ? document.replacing(" hidden", with: "") : document
-        return StaticFile("text/html; charset=utf-8", Array(shown.utf8))
+        return StaticFile(type: "text/html; charset=utf-8", body: Array(shown.utf8))
     }
 
     /// By the last part of their address, `/assets/NAME`.
     static let assets: [String: StaticFile] = [
-        "style.css": StaticFile("text/css; charset=utf-8", PackageResources.style_css),
-        "icon.svg": StaticFile("image/svg+xml", PackageResources.icon_svg),
+        "style.css": StaticFile(type: "text/css; charset=utf-8", body: PackageResources.style_css),
+        "icon.svg": StaticFile(type: "image/svg+xml", body: PackageResources.icon_svg),
         "main.js": script(PackageResources.main_js),
         "dom.js": script(PackageResources.dom_js),
         "ask.js": script(PackageResources.ask_js),
@@ -48,5 +42,7 @@ struct StaticFile: Sendable {
         "editor.js": script(PackageResources.editor_js),
     ]
 
-    private static func script(_ bytes: [UInt8]) -> StaticFile { StaticFile("text/javascript; charset=utf-8", bytes) }
+    private static func script(_ bytes: [UInt8]) -> StaticFile {
+        StaticFile(type: "text/javascript; charset=utf-8", body: bytes)
+    }
 }

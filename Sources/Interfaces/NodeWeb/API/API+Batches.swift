@@ -83,7 +83,7 @@ extension API {
 
     func export(_ call: Call) async throws -> Response {
         let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
-        let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
+        let format: ExportFormat = call.text("format").flatMap(ExportFormat.init(rawValue:)) ?? .jsonl
         if !isPartial {
             let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
             guard state.files.hasAllText else {

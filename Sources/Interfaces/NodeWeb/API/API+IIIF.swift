@@ -57,10 +57,7 @@ extension API {
             Route(
                 method: .get, path: "\(pagePath)/image/full/{size}/0/default.jpg", role: .reading,
                 parameters: page + [.required("size", .text())],
-                handle: { call in
-                    let picture: Picture = try await picture(call)
-                    return Response(picture.bytes, type: picture.format.rawValue)
-                }),
+                handle: { Response(try await picture($0)) }),
         ]
     }
 

@@ -8,7 +8,6 @@ import NodeServices
 import NodeSupport
 import Operations
 import Results
-import Synchronization
 import SystemSupport
 import Wire
 import WorkerPool
@@ -38,7 +37,7 @@ extension API {
         let (language, profile) = try await host.recognition(language: call.language, options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
         let acceptsPartial: Bool = call.flag("partial")
-        let (bytes, warnings): ([UInt8], [String]) = try await Self.blocking {
+        let (bytes, warnings): ([UInt8], [String]) = try await BlockingQueue("document").runCancellably {
             [assemblers = host.options.workers] isCancelled in
             let output = BufferedOutput()
             // For a PDF this only checks that no page is missing.
@@ -59,18 +58,6 @@ extension API {
         ])
         return Response(bytes, type: format.mediaType).warning(
             warnings + call.styleWarnings + call.overrideWarnings + unused)
-    }
-
-    /// Runs work that blocks, and that can ask whether the task has been cancelled.
-    private static func blocking<Value: Sendable>(
-        _ work: @escaping @Sendable (_ isCancelled: () -> Bool) throws -> Value
-    ) async throws -> Value {
-        let isCancelled = Atomic<Bool>(false)
-        return try await withTaskCancellationHandler {
-            try await BlockingQueue("document").run { try work { isCancelled.load(ordering: .relaxed) } }
-        } onCancel: {
-            isCancelled.store(true, ordering: .relaxed)
-        }
     }
 
     /// The upload with its text layer, and what the caller should know about it. Blocks.

@@ -67,15 +67,11 @@ extension API {
             route in
             var limited: Route = route
             limited.handle = { call in
-                do {
-                    let permit: Permits.Permit? = try permits(for: route)?.take()
-                    defer { withExtendedLifetime(permit) {} }
-                    return switch route.body {
-                    case .file, .files: try await serving { try await route.handle(call) }
-                    case .none, .json: try await route.handle(call)
-                    }
-                } catch {
-                    throw OperationError(from: error)
+                let permit: Permits.Permit? = try permits(for: route)?.take()
+                defer { withExtendedLifetime(permit) {} }
+                return switch route.body {
+                case .file, .files: try await serving { try await route.handle(call) }
+                case .none, .json: try await route.handle(call)
                 }
             }
             return limited
@@ -173,11 +169,11 @@ extension API {
                 role: .reading,
                 parameters: [
                     Parameter.batch,
-                    .optional("format", .choice(Download.Format.allCases.map(\.rawValue)), "The default is jsonl."),
+                    .optional("format", .choice(ExportFormat.allCases.map(\.rawValue)), "The default is jsonl."),
                     Parameter.partial, Parameter.excel, Parameter.omitRunningHeads,
                     .optional("base_url", .text(1...2_048), "With the format iiif: where it will be published."),
                     .optional("image_url", .text(1...2_048), "With the format iiif: the template of image URLs."),
-                ], reply: .media(Download.Format.allCases.map(\.type)), handle: { try await export($0) }),
+                ], reply: .media(ExportFormat.allCases.map(\.mediaType)), handle: { try await export($0) }),
         ]
     }
 

@@ -21,10 +21,8 @@ enum CloudCheck {
                 return DoctorFinding("cloud", .ok, why)
             }
             metadata = found
-        } catch let failure as OperationError {
-            return DoctorFinding("cloud", .fail, failure.message, fix: failure.hint)
         } catch {
-            return DoctorFinding("cloud", .fail, "\(error)")
+            return DoctorFinding("cloud", failedBy: error)
         }
         let name = "\(metadata.cloud.title) (\(metadata.evidence)), \(metadata.endpoint)"
         var reader = NoticeReader(cloud: metadata.cloud, interval: settings.poll)

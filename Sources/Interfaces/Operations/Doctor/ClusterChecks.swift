@@ -13,23 +13,14 @@ import SystemSupport
 import Transport
 import Wire
 
-/// How a seed answered one question.
-enum ProbeAnswer: Hashable, Sendable {
-    case answered(Duration)
-    /// Nothing came back in time.
-    case silent
-    /// Something is there and wants no node of this cluster, or nothing listens: why.
-    case refused(String)
-}
-
 /// Asks seeds for a sign of life. The doctor has no sockets of its own.
 protocol SeedProbe: Sendable {
     /// All addresses of "HOST[:PORT]". Throws what is to be said when there are none.
     func addresses(of seed: String) async throws -> [Endpoint]
     /// One sealed ping over UDP.
-    func datagram(to endpoint: Endpoint) async -> ProbeAnswer
+    func datagram(to endpoint: Endpoint) async -> ProbeOutcome
     /// One call over TCP, with mutual TLS.
-    func stream(to endpoint: Endpoint) async -> ProbeAnswer
+    func stream(to endpoint: Endpoint) async -> ProbeOutcome
 }
 
 /// Whether a node could listen at an address now.
@@ -83,8 +74,7 @@ enum ClusterChecks {
             }
             return DoctorFinding("key", .ok, "\(path), digest \(key.digest)")
         } catch {
-            let failure = OperationError(from: error)
-            return DoctorFinding("key", .fail, failure.message, fix: failure.hint)
+            return DoctorFinding("key", failedBy: error)
         }
     }
 
@@ -185,7 +175,7 @@ enum ClusterChecks {
     }
 
     private static func seed(
-        _ seed: String, _ address: Endpoint, stream: ProbeAnswer, datagram: ProbeAnswer, isOnly: Bool
+        _ seed: String, _ address: Endpoint, stream: ProbeOutcome, datagram: ProbeOutcome, isOnly: Bool
     ) -> DoctorFinding {
         let shown = address.description == seed ? seed : "\(seed) (\(address))"
         // Where a name has other addresses, one that is silent may be of a network that this machine is not in.
@@ -212,7 +202,7 @@ enum ClusterChecks {
         }
     }
 
-    private static func reason(_ answer: ProbeAnswer) -> String {
+    private static func reason(_ answer: ProbeOutcome) -> String {
         if case .refused(let why) = answer { " (\(why))" } else { "" }
     }
 

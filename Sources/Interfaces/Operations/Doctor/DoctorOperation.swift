@@ -53,6 +53,12 @@ package struct DoctorFinding: Encodable, Sendable {
         self.message = message
         self.fix = fix
     }
+
+    /// A check that an error has failed.
+    init(_ check: String, failedBy error: any Error) {
+        let failure = OperationError(from: error)
+        self.init(check, .fail, failure.message, fix: failure.hint)
+    }
 }
 
 /// The results of all checks.
@@ -138,8 +144,7 @@ struct Doctor {
             }
             return DoctorFinding("web page", .ok, settings.address)
         } catch {
-            let failure = OperationError(from: error)
-            return DoctorFinding("web page", .fail, failure.message, fix: failure.hint)
+            return DoctorFinding("web page", failedBy: error)
         }
     }
 
@@ -183,10 +188,9 @@ struct Doctor {
     /// Asks seeds; nil where there is no key to ask with, which is a finding of its own.
     private func seedProbe(_ configuration: NodeConfiguration, _ directory: String) -> (any SeedProbe)? {
         let file = configuration.cluster.keyFile
-        let probe = try? ClusterProbe(
+        return try? ClusterProbe(
             dataDirectory: directory, keyFile: file.isEmpty ? nil : file, clusterName: configuration.cluster.name,
             shardCount: configuration.cluster.shardCount)
-        return probe.map(KeyedSeedProbe.init)
     }
 
     /// What the node of the directory says; nil where none answers, which the check of the node itself tells.
@@ -234,8 +238,7 @@ struct Doctor {
 
     static func cores(_ share: MachineShare, _ slots: Int) -> DoctorFinding {
         let limits = share.limits.isEmpty ? "" : " (\(share.limits.joined(separator: "; ")))"
-        func counted(_ count: Int, _ what: String) -> String { "\(count) \(what)\(count == 1 ? "" : "s")" }
-        let text = "\(counted(slots, "worker")) on \(counted(share.coreCount, "core"))\(limits)"
+        let text = "\(HumanText.count(slots, "worker")) on \(HumanText.count(share.coreCount, "core"))\(limits)"
         return slots > share.coreCount
             ? DoctorFinding(
                 "cores", .warn, text, fix: "more workers than cores do not increase throughput: lower `workers`")
@@ -256,8 +259,7 @@ struct Doctor {
     private func recognition(_ configuration: NodeConfiguration) async -> [DoctorFinding] {
         let tessdata: String
         do { tessdata = try NodeSettings.tessdata(configuration) } catch {
-            let failure = OperationError(from: error)
-            return [DoctorFinding("languages", .fail, failure.message, fix: failure.hint)]
+            return [DoctorFinding("languages", failedBy: error)]
         }
         var findings: [DoctorFinding] = []
         let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
@@ -352,18 +354,6 @@ struct Doctor {
 }
 
 /// Asks with the key of the data directory.
-private struct KeyedSeedProbe: SeedProbe {
-    let probe: ClusterProbe
-
-    func addresses(of seed: String) async throws -> [Endpoint] { try await probe.addresses(of: seed) }
-    func datagram(to endpoint: Endpoint) async -> ProbeAnswer { Self.answer(await probe.datagram(to: endpoint)) }
-    func stream(to endpoint: Endpoint) async -> ProbeAnswer { Self.answer(await probe.stream(to: endpoint)) }
-
-    private static func answer(_ outcome: ProbeOutcome) -> ProbeAnswer {
-        switch outcome {
-        case .answered(let took): .answered(took)
-        case .silent: .silent
-        case .refused(let why): .refused(why)
-        }
-    }
+extension ClusterProbe: SeedProbe {
+    func stream(to endpoint: Endpoint) async -> ProbeOutcome { await stream(to: endpoint, member: nil) }
 }

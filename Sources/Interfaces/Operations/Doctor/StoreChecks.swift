@@ -15,8 +15,7 @@ enum StoreChecks {
         do {
             stores = try StoreAccess.stores(configuration, environment: environment)
         } catch {
-            let failure = OperationError(from: error)
-            return [DoctorFinding("s3", .fail, failure.message, fix: failure.hint)]
+            return [DoctorFinding("s3", failedBy: error)]
         }
         var findings = proxies(stores.client.options.proxies)
         let asksS3 = sources.contains { SourceReference(path: $0).remoteScheme == .s3 }

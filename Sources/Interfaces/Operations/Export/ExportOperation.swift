@@ -1,6 +1,7 @@
 // Exporting a batch to a file, a folder, a stream or an object store.
 
 import ClusterModel
+import Reports
 import Results
 
 /// What to export, and how.
@@ -36,9 +37,13 @@ package struct ExportRequest: Sendable {
 
 extension ExportTally {
     /// "71 of 78 done, 7 failed".
-    package var summary: String {
-        ExportSummary.text(
-            done: UInt64(done + reused), failed: UInt64(failed), cancelled: UInt64(cancelled), pending: UInt64(pending))
+    package var summary: String { jobs.exportSummary }
+
+    var jobs: JobCounts {
+        var jobs = JobCounts()
+        (jobs.done, jobs.failed) = (UInt64(done + reused), UInt64(failed))
+        (jobs.cancelled, jobs.pending) = (UInt64(cancelled), UInt64(pending))
+        return jobs
     }
 }
 

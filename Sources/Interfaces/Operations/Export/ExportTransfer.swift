@@ -134,10 +134,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             context.report(.note("\(problem); the export may lack jobs"))
         }
         let pending: UInt64 = counts.remaining
-        guard pending == 0 || acceptsPartial else {
-            throw ExportSummary.pendingFailure(
-                done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
-        }
+        guard pending == 0 || acceptsPartial else { throw counts.jobs.pendingFailure }
         if NoTables.isExpected(at: counts.quality) { plan.requiresTables = true }
         plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         if let sink = header.sink {
@@ -210,9 +207,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         guard tally.pending == 0 || acceptsPartial else {
             run?.abandon()
             run = nil
-            throw ExportSummary.pendingFailure(
-                done: UInt64(tally.done + tally.reused), failed: UInt64(tally.failed),
-                cancelled: UInt64(tally.cancelled), pending: UInt64(tally.pending))
+            throw tally.jobs.pendingFailure
         }
         // A shard may be handed over, and dropped by the node that was asked, between the count and the rows.
         guard resuming != nil || UInt64(tally.total) >= counts.total else {
@@ -244,17 +239,17 @@ extension TreeKind {
 }
 
 /// The counts of an export in words.
-package enum ExportSummary {
-    static func pendingFailure(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> OperationError {
+extension JobCounts {
+    fileprivate var pendingFailure: OperationError {
         OperationError(
-            "\(text(done: done, failed: failed, cancelled: cancelled, pending: pending)): nothing was written",
-            hint: "wait for the rest (node wait), or use --partial", kind: .incomplete)
+            "\(exportSummary): nothing was written", hint: "wait for the rest (node wait), or use --partial",
+            kind: .incomplete)
     }
 
     /// "71 of 78 done, 7 failed".
-    package static func text(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> String {
-        var text = "\(HumanText.count(done)) of \(HumanText.count(done + failed + cancelled + pending)) done"
-        for (name, count) in [("failed", failed), ("cancelled", cancelled), ("pending", pending)] where count > 0 {
+    package var exportSummary: String {
+        var text = "\(HumanText.count(done)) of \(HumanText.count(ended + remaining)) done"
+        for (name, count) in [("failed", failed), ("cancelled", cancelled), ("pending", remaining)] where count > 0 {
             text += ", \(HumanText.count(count)) \(name)"
         }
         return text

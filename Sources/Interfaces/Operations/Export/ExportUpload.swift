@@ -113,11 +113,11 @@ extension OperationContext {
 
     /// Sends every file of a folder, its manifest last.
     private func put(folder: [UInt8], _ s3: S3Client, _ location: S3Location) async throws {
-        let names = FolderFiles(folder)
         let manifest = Array("manifest.json".utf8)
         try await withThrowingTaskGroup(of: Void.self) { group in
+            var names = FolderFiles(folder)
             var running = 0
-            while let name = names.next() {
+            while let name = try names.next() {
                 if name == manifest { continue }
                 if running == Self.width {
                     try await group.next()

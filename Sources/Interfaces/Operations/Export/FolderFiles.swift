@@ -1,39 +1,24 @@
 // Files that were written a moment ago, to be sent elsewhere.
 
 import ClusterModel
-import Glibc
+import Submission
+import SystemPackage
 import SystemSupport
 
 /// The files below a folder, by their paths in it; links are none.
-final class FolderFiles {
+struct FolderFiles {
     private let root: [UInt8]
-    private var folders: [(stream: OpaquePointer, prefix: [UInt8])] = []
+    /// The entries of the folders on the way down that are still to come. The empty path is the root.
+    private var waiting: [[UInt8]] = [[]]
 
-    init(_ root: [UInt8]) {
-        self.root = root
-        enter([])
-    }
+    init(_ root: [UInt8]) { self.root = root + "/".utf8 }
 
-    deinit { for folder in folders { closedir(folder.stream) } }
-
-    private func enter(_ prefix: [UInt8]) {
-        let path = root + [UInt8(ascii: "/")] + prefix
-        if let stream = CPath.with(path, { opendir($0) }) { folders.append((stream, prefix)) }
-    }
-
-    func next() -> [UInt8]? {
-        while let (stream, prefix) = folders.last {
-            guard let entry = readdir(stream) else {
-                closedir(stream)
-                folders.removeLast()
-                continue
-            }
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) { Array($0.prefix { $0 != 0 }) }
-            if name == Array(".".utf8) || name == Array("..".utf8) { continue }
-            let path = prefix + name
-            guard let status = FileStatus(root + [UInt8(ascii: "/")] + path, followsLinks: false) else { continue }
-            if status.isFolder { enter(path + [UInt8(ascii: "/")]) }
+    mutating func next() throws(Errno) -> [UInt8]? {
+        while let path = waiting.popLast() {
+            guard let status = FileStatus(root + path, followsLinks: false) else { continue }
             if status.isFile { return path }
+            guard status.isFolder else { continue }
+            waiting += try Files.names(in: root + path).map { path.isEmpty ? $0 : RawPath.join(path, $0) }
         }
         return nil
     }

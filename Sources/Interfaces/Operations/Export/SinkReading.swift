@@ -95,7 +95,7 @@ struct SinkReading {
             return nil
         case .short(let count):
             return (
-                "\(storage) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)"
+                "\(storage) is short by \(HumanText.count(count, "job")); it has \(found)"
                     + (held.epochs < proof.inventory?.epochs ?? 0 ? ", not all with their latest result" : ""),
                 "restore the missing segments, or delete the damaged ones and submit again"
             )

@@ -121,15 +121,10 @@ struct ModelDownload: Sendable {
 
     /// Throws `OperationError` unless the bytes are the pinned ones.
     func verify(_ bytes: [UInt8]) throws {
-        guard let sha256, case let found = Self.sha256(of: bytes), !found.hasPrefix(sha256) else { return }
+        guard let sha256, case let found = StreamDigest.sha256(of: bytes), !found.hasPrefix(sha256) else { return }
         throw OperationError(
             "\(name) has the SHA-256 \(found) instead of \(sha256)",
             hint: "it is damaged or was replaced; download it again")
     }
 
-    static func sha256(of bytes: [UInt8]) -> String {
-        var digest = StreamDigest()
-        digest.update(bytes)
-        return digest.sha256
-    }
 }

@@ -5,6 +5,7 @@
 import ClusterModel
 import OCR
 import OCRClient
+import Results
 import SystemPackage
 import SystemSupport
 import WorkerPool
@@ -172,7 +173,7 @@ extension ModelInstaller {
     /// Reads a model of `--from`, and says so if it is not the published one.
     private func read(_ path: String, like published: ModelDownload) async throws -> [UInt8] {
         let model: [UInt8] = try await read(path)
-        if case let sha256 = ModelDownload.sha256(of: model), sha256 != published.sha256 {
+        if case let sha256 = StreamDigest.sha256(of: model), sha256 != published.sha256 {
             context.report(.note("\(path) is not the published PP-OCRv6 model; its SHA-256 is \(sha256)"))
         }
         return model
@@ -198,7 +199,7 @@ extension ModelInstaller {
         let name: String = local.map(Self.name) ?? published.name
         let bytes: [UInt8] = if let local { try await read(local) } else { try await download(published) }
         if name != published.name {
-            context.report(.note("\(name) is not the pinned wheel; its SHA-256 is \(ModelDownload.sha256(of: bytes))"))
+            context.report(.note("\(name) is not the pinned wheel; its SHA-256 is \(StreamDigest.sha256(of: bytes))"))
         } else if local != nil {
             try published.verify(bytes)
         }

@@ -43,21 +43,15 @@ extension PlanReadings {
     }
 
     package static func + (left: PlanReadings, right: PlanReadings) -> PlanReadings {
-        var sum = left
-        sum.pages += right.pages
-        sum.kept += right.kept
-        sum.seconds += right.seconds
-        sum.dollars += right.dollars
-        return sum
+        PlanReadings(
+            pages: left.pages + right.pages, kept: left.kept + right.kept, seconds: left.seconds + right.seconds,
+            dollars: left.dollars + right.dollars)
     }
 
     package static func * (readings: PlanReadings, factor: Double) -> PlanReadings {
-        var product = readings
-        product.pages *= factor
-        product.kept *= factor
-        product.seconds *= factor
-        product.dollars *= factor
-        return product
+        PlanReadings(
+            pages: readings.pages * factor, kept: readings.kept * factor, seconds: readings.seconds * factor,
+            dollars: readings.dollars * factor)
     }
 }
 

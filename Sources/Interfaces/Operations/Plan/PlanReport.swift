@@ -26,7 +26,7 @@ package struct PlanReport: Sendable {
     /// Each quality level with the ordinary models; with transcriptions, then each fallback engine.
     package var levels: [PlanLevel] = []
     /// Nil without transcriptions.
-    package var unmatched: (images: UnmatchedFiles, transcriptions: UnmatchedFiles)?
+    package var unmatched: (images: NameSample, transcriptions: NameSample)?
     /// Nil without transcriptions.
     package var comparison: ModelComparison?
     /// Nil unless some sources are in S3.
@@ -121,22 +121,20 @@ package struct PlanReport: Sendable {
     }
 
     private static func members(_ forecast: PlanForecast?, reason: String?) -> [(String, JSONValue)] {
-        func number(_ value: Double?) -> JSONValue {
-            value.flatMap { $0.isFinite ? .double($0) : nil } ?? .null
-        }
         func estimate(_ name: String, _ estimate: PlanEstimate?) -> [(String, JSONValue)] {
             [
-                (name, number(estimate?.value)), ("\(name)_low", number(estimate?.low)),
-                ("\(name)_high", number(estimate?.high)),
+                (name, JSONValue(estimate?.value)), ("\(name)_low", JSONValue(estimate?.low)),
+                ("\(name)_high", JSONValue(estimate?.high)),
             ]
         }
         let failures: JSONValue = .object((forecast?.failures ?? []).map { ($0.name, JSONValue($0.count)) })
         return estimate("seconds_per_image", forecast?.secondsPerImage) + estimate("hours", forecast?.hours)
             + estimate("dollars", forecast?.dollars) + [
-                ("cpu_seconds_per_page", number(forecast?.cpuSecondsPerPage)),
-                ("confidence", number(forecast?.confidence)),
-                ("low_confidence_share", number(forecast?.lowConfidenceShare)),
-                ("failed_share", number(forecast?.failedShare)), ("failures", failures), ("reason", JSONValue(reason)),
+                ("cpu_seconds_per_page", JSONValue(forecast?.cpuSecondsPerPage)),
+                ("confidence", JSONValue(forecast?.confidence)),
+                ("low_confidence_share", JSONValue(forecast?.lowConfidenceShare)),
+                ("failed_share", JSONValue(forecast?.failedShare)), ("failures", failures),
+                ("reason", JSONValue(reason)),
             ]
     }
 }

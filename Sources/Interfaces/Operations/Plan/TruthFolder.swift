@@ -6,19 +6,6 @@ import Submission
 import SystemPackage
 import SystemSupport
 
-/// The files that `--truth` could not pair.
-package struct UnmatchedFiles: Sendable {
-    package private(set) var count: Int = 0
-    /// The first of them.
-    package private(set) var names: [String] = []
-    private static let nameLimit: Int = 10_000
-
-    mutating func add(_ name: String) {
-        count += 1
-        if names.count < Self.nameLimit { names.append(name) }
-    }
-}
-
 /// Pairs the files below a folder with images. Call `offer` for each image, then `pairs` once.
 struct TruthFolder {
     private struct File {
@@ -44,8 +31,9 @@ struct TruthFolder {
     /// The same by the image that a file names, without its extension.
     private var byImage: [Substring: [Int]] = [:]
     private var entryCount: Int = 0
-    private(set) var loneImages = UnmatchedFiles()
-    private(set) var loneTranscriptions = UnmatchedFiles()
+    /// The files that could not be paired.
+    private(set) var loneImages = NameSample(nameLimit: loneNameLimit)
+    private(set) var loneTranscriptions = NameSample(nameLimit: loneNameLimit)
 
     /// Where a page has several transcriptions, the first ending wins.
     private static let endings: [String] = [
@@ -57,6 +45,7 @@ struct TruthFolder {
     private static let entryLimit: Int = 1_000_000
     /// Also ends a cycle of links.
     private static let depthLimit: Int = 16
+    private static let loneNameLimit: Int = 10_000
     private static let namedErrorCount: Int = 20
     private static let namingHint: String =
         "name the transcription of scan.tif scan.txt, scan.tif.txt or scan.gt.txt, or scan.xml or scan.hocr; "

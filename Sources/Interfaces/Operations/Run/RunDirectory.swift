@@ -35,10 +35,10 @@ struct RunDirectory {
         if let named {
             directory = DataDirectories.absolute(named)
         } else if let folder {
-            var digest = StreamDigest()
-            digest.update(folder)
             let state = Self.stateFolder(environment)
-            directory = state + "/" + (pointer.flatMap(Self.name(in:)) ?? String(digest.sha256.prefix(Self.nameLength)))
+            directory =
+                state + "/"
+                + (pointer.flatMap(Self.name(in:)) ?? String(StreamDigest.sha256(of: folder).prefix(Self.nameLength)))
         } else {
             directory = String(decoding: scratch?.path ?? [], as: UTF8.self)
         }

@@ -299,7 +299,7 @@ private final class RunOperation: Sendable {
 
     private func readChecksums(of batch: RunBatch, _ admin: AdminClient) async throws {
         let question = RecordQuery(batch: batch.name, acceptsPartial: true)
-        try await context.readRecords(question, from: admin, into: RecordedChecksums(for: selection))
+        try await context.readRecords(question, from: admin, into: RecordVisitor(selection.expectChecksum))
     }
 
     /// Selects the objects under S3 prefixes. The cluster lists those itself, and does not say which objects of earlier runs
@@ -314,17 +314,12 @@ private final class RunOperation: Sendable {
         }
         var listing: SourceFeed = feed
         (listing.sources, listing.manifest) = (prefixes, nil)
-        let isStopped = Flag()
         do {
-            try await withTaskCancellationHandler {
-                try await BlockingQueue("run-listing").run { [listing, selection] in
-                    _ = try listing.read { item in
-                        _ = selection.inspect(item)
-                        return !isStopped.value.load(ordering: .relaxed)
-                    }
+            try await BlockingQueue("run-listing").runCancellably { [listing, selection] isCancelled in
+                _ = try listing.read { item in
+                    _ = selection.inspect(item)
+                    return !isCancelled()
                 }
-            } onCancel: {
-                isStopped.value.store(true, ordering: .relaxed)
             }
         } catch let error as SubmissionError {
             selection.includeAll(under: prefixes)
@@ -333,8 +328,6 @@ private final class RunOperation: Sendable {
         try Task.checkCancellation()
         return nil
     }
-
-    private final class Flag: Sendable { let value = Atomic(false) }
 
     /// Throws if a submission is not one to wait for.
     private func check(_ tally: SubmissionTally, _ input: RunInput) throws {

@@ -85,7 +85,7 @@ package struct RunResult: Sendable {
     /// Nil if every page has its text, and every document was written.
     package var shortfall: OperationError.Kind? {
         // Inputs that were rejected, and documents that were not written, may have no row.
-        let lacksFiles: Bool = submission.failed + (folder?.conflicts.count ?? 0) > 0 || !edits.problems.isEmpty
+        let lacksFiles: Bool = submission.failed > 0 || folder?.conflicts.count ?? 0 > 0 || !edits.problems.isEmpty
         return obstacle?.kind ?? max(summary.verdict, lacksFiles ? .lacksPages : .whole).shortfall
     }
 }

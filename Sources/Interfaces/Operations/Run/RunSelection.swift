@@ -78,6 +78,14 @@ final class RunSelection: Sendable {
         }
     }
 
+    /// Notes the content that a local file had when it was last recognised.
+    func expectChecksum(of record: ExportRecord) {
+        guard record.source.isPath, record.result != nil || record.outcome == .failed && !record.isRejected else {
+            return
+        }
+        expect(record.result?.sourceDigestPrefix, of: record.source)
+    }
+
     /// The first 64 bits of the SHA-256 of a local file. Blocks.
     static func checksum(of source: SourceReference) -> UInt64? {
         guard let file = try? FileDescriptor.open(bytes: source.bytes) else { return nil }
@@ -126,23 +134,5 @@ final class RunSelection: Sendable {
 
     func isUnderWholePrefix(_ source: SourceReference) -> Bool {
         state.withLock { $0.wholePrefixes.contains { source.bytes.starts(with: $0) } }
-    }
-}
-
-/// Tells a selection the content of the local files when they were last recognised.
-final class RecordedChecksums: RecordConsumer {
-    private let selection: RunSelection
-
-    init(for selection: RunSelection) { self.selection = selection }
-
-    func begin(_ header: ExportHeader) {}
-    func check(_ label: SinkLabel) {}
-    func begin(_ results: SinkResults) {}
-
-    func take(_ record: ExportRecord) {
-        guard record.source.isPath, record.result != nil || record.outcome == .failed && !record.isRejected else {
-            return
-        }
-        selection.expect(record.result?.sourceDigestPrefix, of: record.source)
     }
 }

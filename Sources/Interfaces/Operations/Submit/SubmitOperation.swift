@@ -122,7 +122,7 @@ extension OperationContext {
         }
         var kept: String?
         if tally.otherLanguage > 0 {
-            let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
+            let files: String = HumanText.count(tally.otherLanguage, "file")
             kept = "\(files) that the batch already has in another language"
         } else if !countsLanguages, tally.known > 0 {
             let asked: String? = request.recognition.language

@@ -36,7 +36,7 @@ package struct BatchState: Sendable {
         var opening: String = ""
         if let fileCount, (1..<max(parts, 1)).contains(fileCount) {
             opening =
-                "\(HumanText.count(fileCount)) file\(fileCount == 1 ? "" : "s") in \(HumanText.count(parts)) parts: "
+                "\(HumanText.count(fileCount, "file")) in \(HumanText.count(parts)) parts: "
         }
         return opening + progress.summary + (result?.files.counts.map { "; \($0)" } ?? "")
     }

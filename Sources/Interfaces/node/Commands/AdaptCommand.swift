@@ -8,15 +8,15 @@ import Submission
 import Synchronization
 
 /// `adapt` has flags only for what decides how lines are found.
-package enum AdaptFlags: FlagScope {
-    package static let omitted = Set<String>(Profile.options.map(\.name)).subtracting([
+enum AdaptFlags: FlagScope {
+    static let omitted = Set<String>(Profile.options.map(\.name)).subtracting([
         "psm", "dpi", "rotate_pages", "quality",
     ])
 }
 
 /// `node adapt`.
-package struct AdaptCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct AdaptCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "adapt", abstract: "Train a model on your own print or typescript.",
         discussion: """
             Fine-tunes the model of --language on this machine, and installs the result only if held-out pages improve; \
@@ -27,56 +27,54 @@ package struct AdaptCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: ArgumentHelp("Files, directories or URLs, as for `node submit`.", valueName: "source"))
-    package var sources: [String] = []
+    var sources: [String] = []
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: "Name of the new model, for use as a --language.")
-    package var name: String?
+    var name: String?
 
     @Option(name: OptionNames.all("--language"), help: "The model to start from, such as deu.")
-    package var language: String?
+    var language: String?
 
     @Option(
         help: ArgumentHelp(
             "A folder of transcriptions (text, ALTO, PAGE, hOCR or .gt.txt lines) named like the images.",
             valueName: "dir"))
-    package var truth: String?
+    var truth: String?
 
     @Option(help: ArgumentHelp("Learn from the corrected lines of this batch, instead of sources.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(
         help: ArgumentHelp(
             "Instead of training, write the text of a few varied pages here, for you to correct.", valueName: "dir"))
-    package var draft: String?
+    var draft: String?
 
     @Option(
         help: ArgumentHelp(
             "Learn from a fallback engine, which reads every sampled page at its usual price.", valueName: "name"))
-    package var reader: String?
+    var reader: String?
 
     @Option(
         help: ArgumentHelp(
             "The most pages to use (default: 50 with --truth or --batch, 5 with --draft, else 20).", valueName: "n"))
-    package var pages: Int?
+    var pages: Int?
 
     @Flag(help: "Replace an installed model of this name.")
-    package var overwrite: Bool = false
+    var overwrite: Bool = false
 
-    @OptionGroup package var profile: ProfileFlags<AdaptFlags>
+    @OptionGroup var profile: ProfileFlags<AdaptFlags>
 
     @Option(
         name: OptionNames.all("--workers"),
         help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
-    package var workers: Int?
+    var workers: Int?
 
     @Flag(help: "Print the result as JSON, with every unused line.")
-    package var json: Bool = false
+    var json: Bool = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if sources.isEmpty != (batch != nil) { throw ValidationError("Specify a SOURCE or --batch, but not both.") }
         if client.server != nil, batch == nil {
             throw ValidationError("adapt trains on this machine; use --server with submit.")
@@ -98,31 +96,28 @@ package struct AdaptCommand: AsyncParsableCommand {
         do { _ = try Profile.standard.applying(profile.asked) } catch { throw ValidationError("\(error).") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let context = client.context { Output.show($0, showsProgress: !json) }
-            let list = SourceList(RawArguments.process.bytes(of: sources), rules: try LanguageRules([[UInt8]]()))
-            var request = AdaptRequest(
-                try await context.findingManifest(in: list),
-                RecognitionRequest(language: language, options: profile.asked))
-            (request.truth, request.reader, request.pageCount) = (truth, reader, pages)
-            (request.workers, request.overwrites, request.batch) = (workers, overwrite, batch)
-            if !json { request.progress = StepDisplay().show }
-            if let draft {
-                try FileMask.share(at: Array(draft.utf8))
-                show(try await context.draft(request, in: draft), in: draft)
-            } else if let name {
-                FileMask.makePublic()
-                try await train(request, as: name, context)
-            }
-            return 0
+    func run() async throws {
+        let context = client.context { Output.show($0, showsProgress: !json) }
+        let list = SourceList(RawArguments.process.bytes(of: sources), rules: try LanguageRules([[UInt8]]()))
+        var request = AdaptRequest(
+            try await context.findingManifest(in: list),
+            RecognitionRequest(language: language, options: profile.asked))
+        (request.truth, request.reader, request.pageCount) = (truth, reader, pages)
+        (request.workers, request.overwrites, request.batch) = (workers, overwrite, batch)
+        if !json { request.progress = StepDisplay().show }
+        if let draft {
+            try FileMask.share(at: Array(draft.utf8))
+            show(try await context.draft(request, in: draft), in: draft)
+        } else if let name {
+            FileMask.makePublic()
+            try await train(request, as: name, context)
         }
     }
 
     private func show(_ drafts: [(page: String, path: String)], in folder: String) {
         guard !json else {
             let entries: [JSONValue] = drafts.map { .object([("page", .text($0.page)), ("path", .text($0.path))]) }
-            return Output.resultLine(JSONValue.object([("drafts", .array(entries))]).line)
+            return Output.resultLine([("drafts", .array(entries))])
         }
         for draft in drafts { Output.resultLine(HumanText.printable("\(draft.path): \(draft.page)")) }
         Output.message(

@@ -44,13 +44,11 @@ struct BackupCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await runCommand {
-            let path: [UInt8]? = file == "-" ? nil : RawArguments.process.bytes(of: file)
-            let batches = try await client.context().backup(
-                BackupRequest(path: path, batches: batches, acceptsPartial: partial))
-            return BackupReport(batches: batches, file: file)
-                .show(verb: "backed up", json: json, write: path == nil ? Output.message : Output.resultLine)
-        }
+        let path: [UInt8]? = file == "-" ? nil : RawArguments.process.bytes(of: file)
+        let batches = try await client.context().backup(
+            BackupRequest(path: path, batches: batches, acceptsPartial: partial))
+        try BackupReport(batches: batches, file: file)
+            .show(verb: "backed up", json: json, write: path == nil ? Output.message : Output.resultLine)
     }
 }
 
@@ -84,12 +82,10 @@ struct RestoreCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        try await runCommand {
-            let batches = try await client.context().restore(
-                RestoreRequest(path: RawArguments.process.bytes(of: file), batches: batches, isCheck: dryRun))
-            return BackupReport(batches: batches, file: file)
-                .show(verb: dryRun ? "verified" : "restored", json: json, write: Output.resultLine)
-        }
+        let batches = try await client.context().restore(
+            RestoreRequest(path: RawArguments.process.bytes(of: file), batches: batches, isCheck: dryRun))
+        try BackupReport(batches: batches, file: file)
+            .show(verb: dryRun ? "verified" : "restored", json: json, write: Output.resultLine)
     }
 }
 
@@ -101,8 +97,8 @@ private struct BackupReport {
     private var isComplete: Bool { batches.allSatisfy(\.problems.isEmpty) }
     private var jobCount: UInt64 { batches.reduce(0) { $0 + $1.counts.total } }
 
-    /// Returns the command's exit status.
-    func show(verb: String, json: Bool, write: (String) -> Void) -> Int32 {
+    /// Throws the exit status of a backup that is incomplete.
+    func show(verb: String, json: Bool, write: (String) -> Void) throws {
         if json {
             write(document.line)
         } else {
@@ -120,7 +116,7 @@ private struct BackupReport {
                 Output.message(HumanText.printable("warning: batch \(batch.name): \(problem)"))
             }
         }
-        return isComplete ? 0 : OperationError.Kind.incomplete.exitStatus
+        if !isComplete { throw ExitCode(OperationError.Kind.incomplete.exitStatus) }
     }
 
     private var document: JSONValue {

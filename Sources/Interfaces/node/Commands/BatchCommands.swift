@@ -1,6 +1,5 @@
 import ArgumentParser
 import FoundationEssentials
-import Glibc
 import ClusterModel
 import OCRClient
 import Operations
@@ -9,38 +8,33 @@ import Results
 import Terminal
 
 /// `node batches`.
-package struct BatchesCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct BatchesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "batches", abstract: "List batches.", discussion: "Example: node batches --json")
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let batches = try await client.withNode { try await $0.batches().batches }
-            if json {
-                Output.resultLine(JSONValue.object([("batches", .array(batches.map(document)))]).line)
-            } else if batches.isEmpty {
-                Output.message("there are no batches yet; start one with `node submit`")
-            } else {
-                for line in StatusReport.table(of: batches.map(\.counts)) { Output.resultLine(line) }
-                for line in StatusReport.sinkLines(of: batches.map(\.counts)) { Output.resultLine(line) }
-                for batch in batches {
-                    guard let first = batch.improves else { continue }
-                    Output.resultLine(HumanText.printable("\(batch.counts.name): second pass of \(first)"))
-                }
-                for batch in batches where batch.watches > 0 {
-                    Output.resultLine(
-                        "\(HumanText.printable(batch.counts.name)): watches running: "
-                            + "\(HumanText.count(batch.watches)) (node watch ls)")
-                }
+    func run() async throws {
+        let batches = try await client.withNode { try await $0.batches().batches }
+        if json {
+            Output.resultLine([("batches", .array(batches.map(document)))])
+        } else if batches.isEmpty {
+            Output.message("there are no batches yet; start one with `node submit`")
+        } else {
+            for line in StatusReport.table(of: batches.map(\.counts)) { Output.resultLine(line) }
+            for line in StatusReport.sinkLines(of: batches.map(\.counts)) { Output.resultLine(line) }
+            for batch in batches {
+                guard let first = batch.improves else { continue }
+                Output.resultLine(HumanText.printable("\(batch.counts.name): second pass of \(first)"))
             }
-            return 0
+            for batch in batches where batch.watches > 0 {
+                Output.resultLine(
+                    "\(HumanText.printable(batch.counts.name)): watches running: "
+                        + "\(HumanText.count(batch.watches)) (node watch ls)")
+            }
         }
     }
 
@@ -72,79 +66,61 @@ package struct BatchesCommand: AsyncParsableCommand {
 }
 
 /// `node batch`.
-package struct BatchCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct BatchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "batch", abstract: "Manage batches.",
         subcommands: [BatchListCommand.self, BatchRemoveCommand.self, BatchAcceptCommand.self])
-
-    package init() {}
 }
 
 /// `node batch ls`.
-package struct BatchListCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct BatchListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List batches; the same as `node batches`.", discussion: "Example: node batch ls",
         aliases: ["list"])
 
-    @OptionGroup package var batches: BatchesCommand
+    @OptionGroup var batches: BatchesCommand
 
-    package init() {}
-
-    package func run() async throws { try await batches.run() }
+    func run() async throws { try await batches.run() }
 }
 
 /// `node batch rm`.
-package struct BatchRemoveCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct BatchRemoveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "rm", abstract: "Remove a batch with its jobs, results and second passes, after confirmation.",
         discussion: "Example: node batch rm letters --yes", aliases: ["remove"])
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(help: ArgumentHelp("Batch name.", valueName: "batch"))
-    package var name: String
+    var name: String
 
     @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
-    package var yes = false
+    var yes = false
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let count: UInt64 = try await client.withNode { admin in
-                guard let batch = try await admin.batches().batch(named: name) else {
-                    throw OperationError(
-                        "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
-                }
-                if !yes { try confirm(batch.counts) }
-                return try await admin.remove(batch: name)
+    func run() async throws {
+        let count: UInt64 = try await client.withNode { admin in
+            guard let batch = try await admin.batches().batch(named: name) else {
+                throw OperationError(
+                    "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
             }
-            if json {
-                Output.resultLine(
-                    JSONValue.object([("batch", .text(name)), ("removed", .unsigned(count))]).line)
-            } else {
-                Output.resultLine(
-                    "batch \(HumanText.printable(name)) removed with \(HumanText.count(count)) jobs")
-            }
-            return 0
+            if !yes { try confirm(batch.counts) }
+            return try await admin.remove(batch: name)
+        }
+        if json {
+            Output.resultLine([("batch", .text(name)), ("removed", .unsigned(count))])
+        } else {
+            Output.resultLine(
+                "batch \(HumanText.printable(name)) removed with \(HumanText.count(count)) jobs")
         }
     }
 
     private func confirm(_ counts: BatchStatus) throws {
-        guard isatty(STDIN_FILENO) == 1 else {
-            throw OperationError(
-                "the removal of batch \(HumanText.printable(name)) was not confirmed", hint: "add --yes", kind: .refused
-            )
-        }
-        Output.message(
-            "Remove batch \(HumanText.printable(name)) with \(HumanText.count(counts.total)) jobs, "
-                + "\(HumanText.count(counts.done)) of them done? [y/N]")
-        let answer = readLine()?.lowercased() ?? ""
-        guard answer == "y" || answer == "yes" else {
-            throw OperationError("nothing was removed", kind: .refused)
-        }
+        let batch: String = HumanText.printable(name)
+        try Terminal.confirm(
+            "Remove batch \(batch) with \(HumanText.count(counts.total)) jobs, \(HumanText.count(counts.done)) of them done?",
+            action: "the removal of batch \(batch)", refusal: "nothing was removed")
     }
 }

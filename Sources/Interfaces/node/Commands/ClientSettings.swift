@@ -11,22 +11,20 @@ import Submission
 import Synchronization
 
 /// Options of every command that speaks to a node.
-package struct ClientOptions: ParsableArguments {
+struct ClientOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The node's data directory.", valueName: "dir"))
-    package var dataDir: String?
+    var dataDir: String?
 
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
-    package var config: String?
+    var config: String?
 
     @Option(
         help: ArgumentHelp(
             "Use the node at this URL, from outside the cluster (default: NODE_SERVER). NODE_TOKEN is the token.",
             valueName: "url"))
-    package var server: String?
+    var server: String?
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if server != nil, dataDir != nil { throw ValidationError("Use --server or --data-dir, not both.") }
     }
 
@@ -49,9 +47,9 @@ package struct ClientOptions: ParsableArguments {
 }
 
 /// Finds the data directory: a flag beats the environment, which beats the configuration file (docs/reference/cli.md).
-package enum ClientSettings {
+enum ClientSettings {
     /// The data directory that a command means.
-    package static func dataDirectory(flag: [UInt8]?, config: [UInt8]?) throws -> [UInt8] {
+    static func dataDirectory(flag: [UInt8]?, config: [UInt8]?) throws -> [UInt8] {
         try DataDirectories.locate(flag: flag, variable: RawEnvironment.value("NODE_DATA_DIR")) {
             let file = (config ?? RawEnvironment.value("NODE_CONFIG").flatMap { $0.isEmpty ? nil : $0 })
                 .map { String(decoding: $0, as: UTF8.self) }
@@ -94,6 +92,16 @@ extension ClientOptions {
             }
         }
         return context
+    }
+}
+
+extension OperationContext {
+    /// The context of this process, for a command that asks no node.
+    init(configurationFile: String?) {
+        self.init(
+            dataDirectory: .success([]), configurationFile: configurationFile,
+            environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0],
+            report: { Output.show($0) })
     }
 }
 

@@ -5,6 +5,7 @@ import ClusterModel
 import Glibc
 import OCRClient
 import Operations
+import Results
 import Submission
 import Synchronization
 import SystemPackage
@@ -19,6 +20,9 @@ enum Output {
     static func result(_ text: String) { write(Array(text.utf8), to: STDOUT_FILENO) }
 
     static func resultLine(_ text: String) { result(text + "\n") }
+
+    /// A JSON object on one line.
+    static func resultLine(_ members: [(String, JSONValue)]) { resultLine(JSONValue.object(members).line) }
 
     static func result(_ bytes: [UInt8]) { write(bytes, to: STDOUT_FILENO) }
 
@@ -63,20 +67,19 @@ enum Output {
     }
 }
 
-/// Runs a command's body: every error becomes a message and an exit code of docs/reference/cli.md#exit-codes.
-func runCommand(_ body: () async throws -> Int32) async throws {
+/// Runs a command: every error becomes a message and an exit code of docs/reference/cli.md#exit-codes. A command that has
+/// said all it has to say throws its `ExitCode` itself.
+func runCommand(_ command: inout any AsyncParsableCommand) async throws {
     signal(SIGPIPE, SIG_IGN)
     FileMask.makePrivate()
-    let code: Int32
     do {
-        code = try await body()
-    } catch let error as ExitCode {
-        throw error
-    } catch {
+        try await command.run()
+    } catch let code as ExitCode where code.isSuccess {
+        return
+    } catch  where !(error is ExitCode || error is CleanExit) {
         Output.endProgress()
         let failure = OperationError(from: error)
         Output.failure(failure)
-        code = failure.kind.exitStatus
+        throw ExitCode(failure.kind.exitStatus)
     }
-    if code != 0 { throw ExitCode(code) }
 }

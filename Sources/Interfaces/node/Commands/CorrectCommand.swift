@@ -6,8 +6,8 @@ import Results
 import Submission
 
 /// `node correct`.
-package struct CorrectCommand: AsyncParsableCommand {
-    package static let configuration: CommandConfiguration = CommandConfiguration(
+struct CorrectCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "correct", abstract: "Save the edits in exported files as corrections.",
         discussion: """
             Reads text, ALTO, PAGE or hOCR files that are named like those of an export, and saves the lines that differ. \
@@ -17,63 +17,56 @@ package struct CorrectCommand: AsyncParsableCommand {
             Example: node correct --batch letters edited/
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
-    package var batch: String
+    var batch: String
 
     @Argument(help: ArgumentHelp("Edited files or folders; with --restore, job IDs or sources.", valueName: "path"))
-    package var paths: [String]
+    var paths: [String]
 
     @Flag(help: "Return to the machine's reading instead, and dismiss corrections that are not applied.")
-    package var restore: Bool = false
+    var restore: Bool = false
 
     @Option(help: ArgumentHelp("Restore only this page.", valueName: "n"))
-    package var page: Int?
+    var page: Int?
 
     @Flag(help: "Accept a file that lacks most of the text of its scan, or has an earlier reading of it.")
-    package var force: Bool = false
+    var force: Bool = false
 
     @Flag(help: "Print the result as JSON.")
-    package var json: Bool = false
+    var json: Bool = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if let page, !restore || page < 1 {
             throw ValidationError("--page takes a number from 1, and needs --restore.")
         }
         if force, restore { throw ValidationError("--force cannot be combined with --restore.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let context: OperationContext = client.context()
-            let report: CorrectionReport =
-                restore
-                ? try await context.restore(try paths.map(JobTarget.init), in: batch, page: page)
-                : try await context.correct(
-                    try RawArguments.process.bytes(of: paths).map(SourceFeed.absolute), in: batch, isForced: force)
-            for warning in report.warnings { Output.show(.warning(warning)) }
-            for problem in report.problems { Output.failure(problem) }
-            let counts: JSONValue = .object([
-                ("files", JSONValue(report.fileCount)), ("pages", JSONValue(report.pageCount)),
-                ("lines", JSONValue(report.lineCount)), ("warnings", .array(report.warnings.map(JSONValue.text))),
-                ("problems", .array(report.problems.map { .text($0.message) })),
-            ])
-            Output.resultLine(json ? counts.line : report.text(verb: restore ? "restored" : "corrected"))
-            return report.problems.map(\.kind.exitStatus).max() ?? 0
-        }
+    func run() async throws {
+        let context: OperationContext = client.context()
+        let report: CorrectionReport =
+            restore
+            ? try await context.restore(try paths.map(JobTarget.init), in: batch, page: page)
+            : try await context.correct(
+                try RawArguments.process.bytes(of: paths).map(SourceFeed.absolute), in: batch, isForced: force)
+        for warning in report.warnings { Output.show(.warning(warning)) }
+        for problem in report.problems { Output.failure(problem) }
+        let counts: JSONValue = .object([
+            ("files", JSONValue(report.fileCount)), ("pages", JSONValue(report.pageCount)),
+            ("lines", JSONValue(report.lineCount)), ("warnings", .array(report.warnings.map(JSONValue.text))),
+            ("problems", .array(report.problems.map { .text($0.message) })),
+        ])
+        Output.resultLine(json ? counts.line : report.text(verb: restore ? "restored" : "corrected"))
+        if let status = report.problems.map(\.kind.exitStatus).max() { throw ExitCode(status) }
     }
 }
 
 extension CorrectionReport {
     /// "3 lines corrected on 2 pages; 5 files read".
     func text(verb: String) -> String {
-        func counted(_ count: Int, _ noun: String) -> String {
-            "\(HumanText.count(UInt64(count))) \(noun)\(count == 1 ? "" : "s")"
-        }
-        return
-            "\(counted(lineCount, "line")) \(verb) on \(counted(pageCount, "page")); \(counted(fileCount, "file")) read"
+        "\(HumanText.count(lineCount, "line")) \(verb) on \(HumanText.count(pageCount, "page")); "
+            + "\(HumanText.count(fileCount, "file")) read"
     }
 }

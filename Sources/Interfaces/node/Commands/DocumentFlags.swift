@@ -7,32 +7,30 @@ import ClusterModel
 import Submission
 
 /// `--join`, `--strip-extension` and `--omit-running-heads`.
-package struct DocumentFlags: ParsableArguments {
+struct DocumentFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Make one document of many files: 'folder' for each folder, or the path of a manifest for the files it lists.",
             valueName: "what"))
-    package var join: String?
+    var join: String?
 
     @Flag(help: "Name documents without the image's extension: 0001.txt and 0001.xml for 0001.tif.")
-    package var stripExtension: Bool = false
+    var stripExtension: Bool = false
 
     @Flag(help: "Leave running heads and page numbers out of Markdown.")
-    package var omitRunningHeads: Bool = false
+    var omitRunningHeads: Bool = false
 
     @Option(
         help: ArgumentHelp(
             "The URL at which the output folder of IIIF manifests will be published (default: \(IIIFSite.usualURL)).",
             valueName: "url"))
-    package var baseURL: String?
+    var baseURL: String?
 
     @Option(
         help: ArgumentHelp(
             "The URL of each image of a IIIF manifest, with {path}, {stem}, {id} or {page} (default: the source's "
                 + "URL, or its path below --base-url).", valueName: "template"))
-    package var imageURL: String?
-
-    package init() {}
+    var imageURL: String?
 
     /// Throws for URLs that are wrong, or that none of the formats uses.
     func checkURLs(for formats: [ExportFormat]) throws {

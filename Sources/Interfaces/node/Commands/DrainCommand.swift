@@ -4,11 +4,10 @@ import Glibc
 import OCRClient
 import Reports
 import Results
-import Synchronization
 
 /// `node drain`.
-package struct DrainCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct DrainCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "drain",
         abstract: "Move a node's work and data to other nodes so that its machine can be terminated.",
         discussion: """
@@ -21,52 +20,50 @@ package struct DrainCommand: AsyncParsableCommand {
             Example: node drain scan-7 scan-8 --deadline 100s
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(help: ArgumentHelp("Node names or IDs (default: the local node).", valueName: "node"))
-    package var nodes: [String] = []
+    var nodes: [String] = []
 
     @Flag(help: "Stop every node, and say whether the disks may be deleted: only if every result is in a sink.")
-    package var cluster = false
+    var cluster = false
 
     @Option(help: ArgumentHelp("How long running jobs may take to finish.", valueName: "time"))
-    package var deadline: TimeSpan?
+    var deadline: TimeSpan?
 
     @Flag(help: "Stop for a restart: the node keeps its data.")
-    package var restart = false
+    var restart = false
 
     @Flag(help: "Drain even if fewer nodes than replicas remain. Nothing is left behind.")
-    package var allowFewerReplicas = false
+    var allowFewerReplicas = false
 
     @Flag(help: "Drain even the last node, and exit at the deadline even if data is left behind.")
-    package var force = false
+    var force = false
 
     @Flag(help: "Return immediately; the drain continues in the background.")
-    package var detach = false
+    var detach = false
 
     @Flag(help: "Follow a drain in progress.")
-    package var monitor = false
+    var monitor = false
 
     @Flag(help: "Cancel a drain in progress.")
-    package var cancel = false
+    var cancel = false
 
     @Flag(help: "Show what would happen without changing anything.")
-    package var dryRun = false
+    var dryRun = false
 
     @Option(help: ArgumentHelp("Reason to show in the log and in the status.", valueName: "text"))
-    package var reason: String = ""
+    var reason: String = ""
 
     @Flag(help: "Write JSON Lines.")
-    package var json = false
-
-    package init() {}
+    var json = false
 
     private var modes: [DrainOptions.Mode] {
         [(detach, DrainOptions.Mode.detach), (monitor, .monitor), (cancel, .cancel), (dryRun, .dryRun)].filter(\.0).map(
             \.1)
     }
 
-    package func validate() throws {
+    func validate() throws {
         if modes.count > 1 {
             throw ValidationError("--detach, --monitor, --cancel and --dry-run are mutually exclusive.")
         }
@@ -76,13 +73,12 @@ package struct DrainCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
+    func run() async throws {
         var drain = DrainOptions(nodes: nodes, isCluster: cluster, reason: reason)
         drain.deadlineMs = deadline?.milliseconds
         (drain.restart, drain.force, drain.allowFewerReplicas) = (restart, force, allowFewerReplicas)
         drain.mode = modes.first ?? .follow
-        let call = DrainCall(drain: drain, isJSON: json)
-        try await runCommand { try await call.run(client) }
+        throw ExitCode(try await DrainCall(drain: drain, isJSON: json).run(client))
     }
 }
 
@@ -104,10 +100,9 @@ struct DrainCall: Sendable {
     /// Returns the command's exit status.
     func run(_ client: ClientOptions) async throws -> Int32 {
         let last = try await client.withNode { admin in
-            let filter = Mutex(DrainProgressFilter())
-            return try await admin.within(timeout).drain(drain) { progress in
-                show(progress, isNew: filter.withLock { $0.isNew(progress) })
-            }
+            // A log gets each new phase, and otherwise a line now and then.
+            let lines = Throttle(interval: .seconds(5))
+            return try await admin.within(timeout).drain(drain) { show($0, isNew: lines.isDue($0.phase)) }
         }
         Output.endProgress()
         guard let last else { throw OperationError("the node did not report on its drain") }
@@ -157,20 +152,5 @@ struct DrainCall: Sendable {
             ("exit_code", progress.finished ? .unsigned(UInt64(progress.exitCode)) : .null),
             ("node", JSONValue(progress.node)),
         ])
-    }
-}
-
-/// Selects the progress reports of a drain that are worth a log line: each new phase, and one per `interval`.
-private struct DrainProgressFilter {
-    private static let interval = Duration.seconds(5)
-    private var phase = ""
-    private var latest = ContinuousClock.now
-
-    /// Returns whether to log a progress report and, if so, records it as the latest.
-    mutating func isNew(_ progress: DrainUpdate) -> Bool {
-        guard progress.phase != phase || .now - latest >= Self.interval else { return false }
-        phase = progress.phase
-        latest = .now
-        return true
     }
 }

@@ -9,8 +9,8 @@ import Submission
 import SystemSupport
 
 /// `node export`.
-package struct ExportCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct ExportCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "export", abstract: "Export the results of a batch.",
         discussion: """
             Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
@@ -37,15 +37,15 @@ package struct ExportCommand: AsyncParsableCommand {
             Example: node export --batch letters -o letters.csv
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(
         help: ArgumentHelp(
             "Export from a sink without a cluster: s3://bucket/prefix or a folder.", valueName: "location"))
-    package var from: String?
+    var from: String?
 
     @Option(
         name: OptionNames.all("--format"),
@@ -53,67 +53,65 @@ package struct ExportCommand: AsyncParsableCommand {
             "Output format: jsonl, csv, pages, opensearch, dolma or sqlite; or a folder of text, markdown, hocr, alto, tsv, "
                 + "words, pdf, page, iiif or tables (default: from the output's name, or else jsonl).",
             valueName: "format"))
-    package var format: String?
+    var format: String?
 
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
             "Output path or s3://bucket/key (default: -, standard output). NAME.zst is compressed; for a "
                 + "folder format, NAME.tar is a single archive.", valueName: "path"))
-    package var output: String?
+    var output: String?
 
     @Option(
         help: ArgumentHelp("Like --output, but a name without an extension gives a folder of text.", valueName: "dir"))
-    package var to: String?
+    var to: String?
 
     @Option(help: ArgumentHelp("Compression: zstd. Implied by a path that ends in .zst.", valueName: "method"))
-    package var compress: String?
+    var compress: String?
 
     @Option(
         help: ArgumentHelp(
             "Sort order of the sources: bytes (1, 10, 2) or natural (1, 2, 10).", valueName: "order"))
-    package var order: String = SourceOrder.bytes.rawValue
+    var order: String = SourceOrder.bytes.rawValue
 
     @Option(help: ArgumentHelp("OpenSearch index name (default: derived from the batch name).", valueName: "name"))
-    package var index: String?
+    var index: String?
 
-    @OptionGroup package var documents: DocumentFlags
+    @OptionGroup var documents: DocumentFlags
 
     @Option(
         help: ArgumentHelp("The file group of the METS file of --join, if the batch has several.", valueName: "use"))
-    package var fileGroup: String?
+    var fileGroup: String?
 
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
             "Where the originals of pdf-layer results are now, if they have moved. Repeatable.", valueName: "old=new"))
-    package var originals: [String] = []
+    var originals: [String] = []
 
     @Flag(help: "Write one line per paragraph and join words hyphenated at line ends.")
-    package var paragraphs = false
+    var paragraphs = false
 
     @Flag(help: "Write CSV for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
-    package var excel = false
+    var excel = false
 
     @Option(help: ArgumentHelp("Path for the manifest when exporting to standard output.", valueName: "file"))
-    package var manifest: String?
+    var manifest: String?
 
     @Option(help: ArgumentHelp("Path for the list of failures when exporting to standard output.", valueName: "file"))
-    package var failures: String?
+    var failures: String?
 
     @Flag(help: "Upload a folder format to S3 as one object per file instead of a tar archive.")
-    package var unpacked = false
+    var unpacked = false
 
     @Flag(help: "Allow an export with missing jobs or pages.")
-    package var partial = false
+    var partial = false
 
     @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
-    package var allowFailed = false
+    var allowFailed = false
 
     @Flag(help: "Replace a folder that holds an earlier export, with everything in it.")
-    package var overwrite = false
-
-    package init() {}
+    var overwrite = false
 
     private var destination: String? { output ?? to }
 
@@ -124,7 +122,7 @@ package struct ExportCommand: AsyncParsableCommand {
         return ExportFormat(typed: format)
     }
 
-    package func validate() throws {
+    func validate() throws {
         if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
         guard let format = chosenFormat else {
@@ -167,27 +165,26 @@ package struct ExportCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
-            if let warning = outputName.warning(about: request.plan) {
-                Output.show(.warning(HumanText.printable(warning)))
-            }
-            // An exported folder is built beside its path, and replaces what is there.
-            if let path = request.plan.path {
-                for folder in [path, path + Array("/..".utf8)] { try FileMask.share(at: folder) }
-            }
-            request.sink = from
-            request.documents = documents.options
-            request.documents.fileGroup = fileGroup
-            request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }
-            if let output = destination, output.hasPrefix("s3://") {
-                request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
-            }
-            let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
-            report(tally, batch: from == nil ? batch : nil)
-            return tally.verdict.hasAllText || partial || allowFailed ? 0 : OperationError.Kind.incomplete.exitStatus
+    func run() async throws {
+        var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
+        if let warning = outputName.warning(about: request.plan) {
+            Output.show(.warning(HumanText.printable(warning)))
         }
+        // An exported folder is built beside its path, and replaces what is there.
+        if let path = request.plan.path {
+            for folder in [path, path + Array("/..".utf8)] { try FileMask.share(at: folder) }
+        }
+        request.sink = from
+        request.documents = documents.options
+        request.documents.fileGroup = fileGroup
+        request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }
+        if let output = destination, output.hasPrefix("s3://") {
+            request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
+        }
+        let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
+        report(tally, batch: from == nil ? batch : nil)
+        throw ExitCode(
+            tally.verdict.hasAllText || partial || allowFailed ? 0 : OperationError.Kind.incomplete.exitStatus)
     }
 
     /// - Parameter batch: the one in the cluster; nil for results of a sink alone.

@@ -6,34 +6,32 @@ import Reports
 import Results
 
 /// `node jobs`.
-package struct JobsCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct JobsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "jobs", abstract: "List jobs.", discussion: "Example: node jobs --batch letters --outcome failed")
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(
         help: ArgumentHelp(
             "Only jobs with this outcome: pending, running, failed, cancelled or done.", valueName: "outcome"))
-    package var outcome: String?
+    var outcome: String?
 
-    @OptionGroup package var threshold: ThresholdOptions
+    @OptionGroup var threshold: ThresholdOptions
 
     @Flag(help: "Only done jobs with a damaged or unread page.")
-    package var damaged = false
+    var damaged = false
 
     @Option(help: ArgumentHelp("Maximum number of jobs to list.", valueName: "n"))
-    package var limit: UInt64?
+    var limit: UInt64?
 
     @Flag(help: "Write JSON Lines.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         let outcomes = ["pending", "running", "failed", "cancelled", "done"]
         if let outcome, !outcomes.contains(outcome) {
             throw ValidationError("unknown outcome '\(outcome)'; expected one of \(outcomes.joined(separator: ", ")).")
@@ -47,14 +45,11 @@ package struct JobsCommand: AsyncParsableCommand {
         if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let query = JobQuery(
-                batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: threshold.value,
-                limit: limit.map { Int(clamping: $0) })
-            try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
-            return 0
-        }
+    func run() async throws {
+        let query = JobQuery(
+            batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: threshold.value,
+            limit: limit.map { Int(clamping: $0) })
+        try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
     }
 }
 

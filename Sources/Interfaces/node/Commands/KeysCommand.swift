@@ -9,8 +9,8 @@ import Terminal
 import Wire
 
 /// `node keys`.
-package struct KeysCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct KeysCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "keys", abstract: "List and rotate cluster keys without downtime.",
         discussion: """
             To rotate the key, add the new key, use it, then remove the old one. Each step applies to every member. If \
@@ -22,20 +22,16 @@ package struct KeysCommand: AsyncParsableCommand {
             Example: node keygen new.key && node keys add new.key && node keys list
             """,
         subcommands: [KeysListCommand.self, KeysAddCommand.self, KeysUseCommand.self, KeysRemoveCommand.self])
-
-    package init() {}
 }
 
 /// What all of them take.
-package struct KeysOptions: ParsableArguments {
-    @OptionGroup package var client: ClientOptions
+struct KeysOptions: ParsableArguments {
+    @OptionGroup var client: ClientOptions
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    func run(_ action: KeyAction, force: Bool = false, verb: String?) async throws -> Int32 {
+    func run(_ action: KeyAction, force: Bool = false, verb: String?) async throws {
         let report = KeysReport(try await client.withNode { try await $0.keys(action, force: force) }, verb: verb)
         if json {
             Output.resultLine(report.json.line)
@@ -43,92 +39,76 @@ package struct KeysOptions: ParsableArguments {
             for line in report.lines { Output.resultLine(line) }
             for line in report.failureLines { Output.message(line) }
         }
-        return report.exitCode
+        throw ExitCode(report.exitCode)
     }
 }
 
-package struct KeysListCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct KeysListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Show which keys the members accept and which they send with.",
         discussion: "Example: node keys list", aliases: ["ls"])
 
-    @OptionGroup package var options: KeysOptions
+    @OptionGroup var options: KeysOptions
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand { try await options.run(.list, verb: nil) }
+    func run() async throws {
+        try await options.run(.list, verb: nil)
     }
 }
 
-package struct KeysAddCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct KeysAddCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Install an additional key on every member.",
         discussion: "Example: node keys add new.key")
 
-    @Argument(help: "Key file created by `node keygen`.") package var file: String
-    @Flag(help: "Continue even if some members are unreachable.") package var force = false
-    @OptionGroup package var options: KeysOptions
+    @Argument(help: "Key file created by `node keygen`.") var file: String
+    @Flag(help: "Continue even if some members are unreachable.") var force = false
+    @OptionGroup var options: KeysOptions
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let key = try KeyFile.read(file)
-            return try await options.run(.add(key.bytes), force: force, verb: "accept key \(key.digest)")
-        }
+    func run() async throws {
+        let key = try KeyFile.read(file)
+        try await options.run(.add(key.bytes), force: force, verb: "accept key \(key.digest)")
     }
 }
 
-package struct KeysUseCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct KeysUseCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "use", abstract: "Make an installed key the one that every member sends with.",
         discussion: "Example: node keys use 5f0c21aa")
 
-    @OptionGroup package var target: KeyTarget
-    @OptionGroup package var options: KeysOptions
+    @OptionGroup var target: KeyTarget
+    @OptionGroup var options: KeysOptions
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            try await options.run(
-                .use(digest: target.digest), force: target.force, verb: "send with key \(target.digest)")
-        }
+    func run() async throws {
+        try await options.run(
+            .use(digest: target.digest), force: target.force, verb: "send with key \(target.digest)")
     }
 }
 
-package struct KeysRemoveCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct KeysRemoveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Revoke a key on every member.",
         discussion: "Example: node keys remove 5f0c21aa")
 
-    @OptionGroup package var target: KeyTarget
-    @OptionGroup package var options: KeysOptions
+    @OptionGroup var target: KeyTarget
+    @OptionGroup var options: KeysOptions
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            try await options.run(
-                .remove(digest: target.digest), force: target.force, verb: "no longer accept key \(target.digest)")
-        }
+    func run() async throws {
+        try await options.run(
+            .remove(digest: target.digest), force: target.force, verb: "no longer accept key \(target.digest)")
     }
 }
 
 /// The key that is meant, by its digest.
-package struct KeyTarget: ParsableArguments {
+struct KeyTarget: ParsableArguments {
     @Argument(help: "Key digest as shown by `node keys list`, or a unique prefix of it.")
-    package var digest: String
+    var digest: String
 
-    @Flag(help: "Continue even if some members are unreachable.") package var force = false
+    @Flag(help: "Continue even if some members are unreachable.") var force = false
 
     /// Hexadecimal digits of a digest.
     private static let digitCount = 16
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         guard (1...Self.digitCount).contains(digest.utf8.count), digest.allSatisfy({ $0.isASCII && $0.isHexDigit })
         else {
             throw ValidationError(
@@ -139,46 +119,40 @@ package struct KeyTarget: ParsableArguments {
 }
 
 /// What the members answered about their keys.
-package struct KeysReport: Sendable {
+struct KeysReport: Sendable {
     private let response: KeysResult
     /// What the members were told to do, "send with key 5f0c…"; nil when they were only asked.
     private let verb: String?
 
-    package init(_ response: KeysResult, verb: String?) {
+    init(_ response: KeysResult, verb: String?) {
         self.response = response
         self.verb = verb
     }
 
     /// 0: all members; 2: some did not (or did not answer); 3: none did.
-    package var exitCode: Int32 {
+    var exitCode: Int32 {
         if response.failures.isEmpty { return 0 }
         return verb != nil && response.changed == 0 ? 3 : 2
     }
 
-    package var json: JSONValue {
-        .object([
-            (
-                "keys",
-                .array(
-                    response.keys.map { key in
-                        .object([
-                            ("digest", .text(key.digest)), ("accepted_by", .unsigned(key.acceptedBy)),
-                            ("used_by", .unsigned(key.usedBy)),
-                        ])
-                    })
-            ),
-            ("members", .unsigned(response.members)),
-            ("changed", verb == nil ? .null : .unsigned(response.changed)),
-            (
-                "failures",
-                .array(
-                    response.failures.map { .object([("node", .text($0.node)), ("reason", .text($0.reason))]) })
-            ),
+    var json: JSONValue {
+        let keys: [JSONValue] = response.keys.map { key in
+            .object([
+                ("digest", .text(key.digest)), ("accepted_by", .unsigned(key.acceptedBy)),
+                ("used_by", .unsigned(key.usedBy)),
+            ])
+        }
+        let failures: [JSONValue] = response.failures.map {
+            .object([("node", .text($0.node)), ("reason", .text($0.reason))])
+        }
+        return .object([
+            ("keys", .array(keys)), ("members", .unsigned(response.members)),
+            ("changed", verb == nil ? .null : .unsigned(response.changed)), ("failures", .array(failures)),
         ])
     }
 
     /// The table, under what was done.
-    package var lines: [String] {
+    var lines: [String] {
         var table = TextTable([.text("KEY"), .text("ACCEPTED BY"), .text("USED BY")])
         for key in response.keys {
             table.add([
@@ -190,7 +164,7 @@ package struct KeysReport: Sendable {
         return done + table.lines
     }
 
-    package var failureLines: [String] {
+    var failureLines: [String] {
         response.failures.map { "\(HumanText.printable($0.node)): \(HumanText.printable($0.reason))" }
     }
 }

@@ -8,25 +8,19 @@ import OCRClient
 import Operations
 import Results
 
-package struct ModelsCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct ModelsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "models",
         abstract: "Manage languages, and the models for handwriting, --quality best and --model best.",
         discussion: "Example: node models install fast deu",
         subcommands: [ModelsListCommand.self, ModelsInstallCommand.self], defaultSubcommand: ModelsListCommand.self)
-
-    package init() {}
 }
 
 /// Models belong to the machine, not to a node: there is no data directory or server to name.
 struct ModelOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file")) var config: String?
 
-    var context: OperationContext {
-        OperationContext(
-            dataDirectory: .success([]), configurationFile: config, environment: ProcessInfo.processInfo.environment,
-            program: CommandLine.arguments[0], report: { Output.show($0) })
-    }
+    var context: OperationContext { OperationContext(configurationFile: config) }
 }
 
 struct ModelsListCommand: AsyncParsableCommand {
@@ -38,25 +32,21 @@ struct ModelsListCommand: AsyncParsableCommand {
     @Flag(help: "Print the result as JSON.") var json = false
 
     func run() async throws {
-        try await runCommand {
-            let sets: [InstalledModels] = try await options.context.installedModels()
-            for defect in sets.flatMap(\.defects) { Output.show(.warning(HumanText.printable(defect))) }
-            if json {
-                let values: [JSONValue] = sets.map { set in
-                    .object([
-                        ("name", .text(set.name)), ("directory", JSONValue(set.directory)),
-                        ("models", .array(set.models.map { .text($0) })),
-                    ])
-                }
-                Output.resultLine(JSONValue.object([("sets", .array(values))]).line)
-                return 0
+        let sets: [InstalledModels] = try await options.context.installedModels()
+        for defect in sets.flatMap(\.defects) { Output.show(.warning(HumanText.printable(defect))) }
+        if json {
+            let values: [JSONValue] = sets.map { set in
+                .object([
+                    ("name", .text(set.name)), ("directory", JSONValue(set.directory)),
+                    ("models", .array(set.models.map { .text($0) })),
+                ])
             }
-            for set in sets {
-                let state: String? = set.directory.map { (set.models + ["in", $0]).joined(separator: " ") }
-                Output.resultLine(HumanText.printable("\(set.name): \(state ?? "not installed")"))
-                if state == nil { Output.message("install it: node models install \(set.name)") }
-            }
-            return 0
+            return Output.resultLine([("sets", .array(values))])
+        }
+        for set in sets {
+            let state: String? = set.directory.map { (set.models + ["in", $0]).joined(separator: " ") }
+            Output.resultLine(HumanText.printable("\(set.name): \(state ?? "not installed")"))
+            if state == nil { Output.message("install it: node models install \(set.name)") }
         }
     }
 }
@@ -94,14 +84,11 @@ struct ModelsInstallCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await runCommand {
-            FileMask.makePublic()
-            let installed: String =
-                try await Profile.lineModels.contains(name)
-                ? options.context.installLineModel(name, languages: languages, from: from)
-                : options.context.installModels(languages, of: name.hasSuffix("best") ? .best : .fast, from: from)
-            Output.resultLine(HumanText.printable("installed \(installed)"))
-            return 0
-        }
+        FileMask.makePublic()
+        let installed: String =
+            try await Profile.lineModels.contains(name)
+            ? options.context.installLineModel(name, languages: languages, from: from)
+            : options.context.installModels(languages, of: name.hasSuffix("best") ? .best : .fast, from: from)
+        Output.resultLine(HumanText.printable("installed \(installed)"))
     }
 }

@@ -6,8 +6,8 @@ import Results
 import Submission
 
 /// `node retry`.
-package struct RetryCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct RetryCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "retry", abstract: "Requeue jobs.",
         discussion: """
             Requeues jobs that failed, were cancelled or are missing a page; --failed leaves out the cancelled ones. \
@@ -16,40 +16,36 @@ package struct RetryCommand: AsyncParsableCommand {
             Example: node retry --batch letters --failed
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Do not requeue cancelled jobs.")
-    package var failed = false
+    var failed = false
 
     @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
-    package var jobs: [String] = []
+    var jobs: [String] = []
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if jobs.isEmpty, batch == nil, !failed {
             throw ValidationError("Specify jobs, --batch, or --failed for all failed jobs.")
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let selection = try JobSelection(jobs, batch: batch)
-            let response = try await client.withNode { try await $0.retry(selection, onlyFailed: failed) }
-            return CountText.report(response, name: "retried", verb: "requeued", json: json)
-        }
+    func run() async throws {
+        let selection = try JobSelection(jobs, batch: batch)
+        let response = try await client.withNode { try await $0.retry(selection, onlyFailed: failed) }
+        try CountText.report(response, name: "retried", verb: "requeued", json: json)
     }
 }
 
 /// `node cancel`.
-package struct CancelCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct CancelCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Cancel unfinished jobs, or dismiss failed ones.",
         discussion: """
             If no job is named, --batch is required, and all of its unfinished jobs are cancelled. Finished results \
@@ -58,41 +54,37 @@ package struct CancelCommand: AsyncParsableCommand {
             Example: node cancel --batch letters
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Dismiss failed jobs instead: they keep their reasons, but no longer fail the batch.")
-    package var failed: Bool = false
+    var failed: Bool = false
 
     @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
-    package var jobs: [String] = []
+    var jobs: [String] = []
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if jobs.isEmpty, batch == nil { throw ValidationError("Specify jobs or --batch.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let selection = try JobSelection(jobs, batch: batch)
-            let response = try await client.withNode { try await failed ? $0.dismiss(selection) : $0.cancel(selection) }
-            if response.count == 0, !jobs.isEmpty, response.notFound.isEmpty {
-                Output.show(.warning("cancel changes only unfinished jobs, and with --failed only failed ones"))
-            }
-            return CountText.report(response, name: "cancelled", verb: failed ? "dismissed" : "cancelled", json: json)
+    func run() async throws {
+        let selection = try JobSelection(jobs, batch: batch)
+        let response = try await client.withNode { try await failed ? $0.dismiss(selection) : $0.cancel(selection) }
+        if response.count == 0, !jobs.isEmpty, response.notFound.isEmpty {
+            Output.show(.warning("cancel changes only unfinished jobs, and with --failed only failed ones"))
         }
+        try CountText.report(response, name: "cancelled", verb: failed ? "dismissed" : "cancelled", json: json)
     }
 }
 
 /// `node relabel`.
-package struct RelabelCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct RelabelCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "relabel", abstract: "Change the language of submitted jobs.",
         discussion: """
             Unfinished jobs change immediately. Finished jobs change only with --redo, which runs them again.
@@ -100,48 +92,44 @@ package struct RelabelCommand: AsyncParsableCommand {
             Example: node relabel --language deu --match '*/letters/*'
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(
         name: OptionNames.all("--language"),
         help: ArgumentHelp("New language, such as eng, deu+eng or auto.", valueName: "language"))
-    package var language: String
+    var language: String
 
     @Option(
         help: ArgumentHelp(
             "Pattern that must match the source, from its start or any folder: * matches anything, ? matches one byte.",
             valueName: "pattern"))
-    package var match: String
+    var match: String
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Also change finished jobs and run them again.")
-    package var redo = false
+    var redo = false
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         try LanguageOption.check(language)
         if match.isEmpty { throw ValidationError("--match needs a pattern; '*' matches every source.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let pattern = (isRelative ? Array("*/".utf8) : []) + RawArguments.process.bytes(of: match)
-            let response = try await client.withNode {
-                let pinned = try await client.context().uploadModels(of: language, $0)
-                return try await $0.relabel(pattern, in: batch, as: pinned, redo: redo)
-            }
-            if response.count == 0 {
-                let advice: String = redo ? "" : "; finished jobs change only with --redo"
-                Output.show(.warning("--match selects no job to change" + advice))
-            }
-            return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
+    func run() async throws {
+        let pattern = (isRelative ? Array("*/".utf8) : []) + RawArguments.process.bytes(of: match)
+        let response = try await client.withNode {
+            let pinned = try await client.context().uploadModels(of: language, $0)
+            return try await $0.relabel(pattern, in: batch, as: pinned, redo: redo)
         }
+        if response.count == 0 {
+            let advice: String = redo ? "" : "; finished jobs change only with --redo"
+            Output.show(.warning("--match selects no job to change" + advice))
+        }
+        try CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
     }
 
     /// Whether the pattern begins neither as a path or a URL does, nor with a star.
@@ -159,26 +147,21 @@ extension JobSelection {
 
 enum CountText {
     /// Writes how many records changed; the exit code is 1 when something was not found, 2 when not everybody answered.
-    static func report(_ response: ChangeResult, name: String, verb: String, json: Bool) -> Int32 {
+    static func report(_ response: ChangeResult, name: String, verb: String, json: Bool) throws {
         if json {
-            Output.resultLine(
-                JSONValue.object([
-                    (name, .unsigned(response.count)), ("not_found", .array(response.notFound.map { .text($0) })),
-                    ("unknown_shards", .unsigned(response.unknownShards)),
-                ]).line)
+            Output.resultLine([
+                (name, .unsigned(response.count)), ("not_found", .array(response.notFound.map { .text($0) })),
+                ("unknown_shards", .unsigned(response.unknownShards)),
+            ])
         } else {
-            let noun = response.count == 1 ? "job" : "jobs"
-            Output.resultLine("\(HumanText.count(response.count)) \(noun) \(verb)")
+            Output.resultLine("\(HumanText.count(response.count, "job")) \(verb)")
         }
         for text in response.notFound {
             Output.failure(
                 OperationError("there is no job \(HumanText.printable(text))", hint: "see the list: node jobs"))
         }
         for warning in response.warnings { Output.show(.warning(warning)) }
-        if let gap = response.gap {
-            Output.failure(gap)
-            return gap.kind.exitStatus
-        }
-        return response.notFound.isEmpty ? 0 : 1
+        if let gap = response.gap { throw gap }
+        if !response.notFound.isEmpty { throw ExitCode.failure }
     }
 }

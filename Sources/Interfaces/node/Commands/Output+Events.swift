@@ -53,27 +53,37 @@ extension OperationError {
     }
 }
 
-/// Shows how far the jobs are: a bar in a terminal, and few plain lines elsewhere, since those go to logs.
-final class WaitDisplay: Sendable {
+/// Selects the reports of progress that are worth a line in a log.
+final class Throttle: Sendable {
     private let interval: Duration
-    private let nextLine: Mutex<ContinuousClock.Instant>
+    private let next: Mutex<(subject: String, due: ContinuousClock.Instant)>
 
     /// - Parameters:
-    ///   - interval: between two plain lines.
+    ///   - interval: between two lines.
     ///   - delay: before the first.
     init(interval: Duration, delay: Duration = .zero) {
         self.interval = interval
-        nextLine = Mutex(.now + delay)
+        next = Mutex(("", .now + delay))
     }
+
+    /// Whether to show a report now, which is then recorded as the latest. One about a new subject is always due.
+    func isDue(_ subject: String = "") -> Bool {
+        next.withLock { next in
+            guard subject != next.subject || .now >= next.due else { return false }
+            next = (subject, .now + interval)
+            return true
+        }
+    }
+}
+
+/// Shows how far the jobs are: a bar in a terminal, and few plain lines elsewhere, since those go to logs.
+struct WaitDisplay: Sendable {
+    let lines: Throttle
 
     func show(_ event: OperationEvent) {
         guard case .progress(let progress) = event else { return Output.show(event) }
         if Terminal.isInteractive(STDERR_FILENO) { return Output.draw(Self.bar(progress)) }
-        nextLine.withLock { next in
-            guard !progress.finished, .now >= next else { return }
-            next = .now + interval
-            Output.message(progress.summary)
-        }
+        if !progress.finished, lines.isDue() { Output.message(progress.summary) }
     }
 
     static func bar(_ progress: WaitProgress) -> String {

@@ -10,8 +10,8 @@ import Results
 import Submission
 
 /// `node plan`.
-package struct PlanCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct PlanCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Estimate time, cost and accuracy from a sample.",
         discussion: """
             Lists all sources and recognises a sample on this machine: with your options, also with tessdata_best if it \
@@ -29,46 +29,44 @@ package struct PlanCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "Files, directories, s3://bucket/prefix, http(s)://…, or - to read one source per line from standard input.",
             valueName: "source"))
-    package var sources: [String] = []
+    var sources: [String] = []
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Number of images to sample, 1 to 100000.", valueName: "n"))
-    package var sample = 200
+    var sample = 200
 
     @Option(help: ArgumentHelp("Estimate for this many pages like the sample (default: all sources).", valueName: "n"))
-    package var pages: Int?
+    var pages: Int?
 
     @Option(
         help: ArgumentHelp(
             "A folder of transcriptions (text, ALTO, PAGE or hOCR) named like the images, to measure error rates.",
             valueName: "dir"
         ))
-    package var truth: String?
+    var truth: String?
 
-    @OptionGroup package var recognition: RecognitionOptions<PlanFlags>
+    @OptionGroup var recognition: RecognitionOptions<PlanFlags>
 
     @Option(help: ArgumentHelp("A list of sources, as for `node submit`.", valueName: "file"))
-    package var manifest: String?
+    var manifest: String?
 
     @Option(
         name: OptionNames.all("--workers"),
         help: ArgumentHelp(
             "Number of worker processes (default: one per available core).", valueName: "n"))
-    package var workers: Int?
+    var workers: Int?
 
     @Option(help: ArgumentHelp("Number of machines like this one to estimate for.", valueName: "n"))
-    package var machines = 1
+    var machines = 1
 
     @Option(help: ArgumentHelp("Hourly cost of one machine in dollars (default: cost_per_hour).", valueName: "dollars"))
-    package var costPerHour: Double?
+    var costPerHour: Double?
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if truth?.isEmpty == true { throw ValidationError("--truth must name a folder.") }
         if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
@@ -85,20 +83,18 @@ package struct PlanCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let context = client.context { Output.show($0, showsProgress: !json) }
-            let list: SourceList = try recognition.byPath.list(sources, manifest: manifest)
-            var request = PlanRequest(try await context.findingManifest(in: list), recognition.request)
-            (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
-                sample, workers, machines, costPerHour
-            )
-            (request.truth, request.pageCount) = (truth, pages)
-            for text in recognition.request.warnings(forOutputs: []) { Output.show(.warning(text)) }
-            let report = try await context.plan(request)
-            Output.result(json ? report.json.line + "\n" : report.text)
-            return report.hasForecast ? 0 : 1
-        }
+    func run() async throws {
+        let context = client.context { Output.show($0, showsProgress: !json) }
+        let list: SourceList = try recognition.byPath.list(sources, manifest: manifest)
+        var request = PlanRequest(try await context.findingManifest(in: list), recognition.request)
+        (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
+            sample, workers, machines, costPerHour
+        )
+        (request.truth, request.pageCount) = (truth, pages)
+        for text in recognition.request.warnings(forOutputs: []) { Output.show(.warning(text)) }
+        let report = try await context.plan(request)
+        Output.result(json ? report.json.line + "\n" : report.text)
+        if !report.hasForecast { throw ExitCode.failure }
     }
 
 }

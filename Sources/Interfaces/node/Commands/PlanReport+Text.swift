@@ -12,7 +12,7 @@ extension PlanReport {
                 + (skippedCount > 0 ? ", \(HumanText.count(UInt64(skippedCount))) skipped" : "")
                 + "; \(HumanText.count(UInt64(sampleCount))) of them recognised; "
                 + (pageCount.map { "estimated for \(HumanText.count(UInt64($0))) pages on " } ?? "")
-                + "\(HumanText.count(UInt64(machines))) \(machines == 1 ? "machine" : "machines") of \(slots) workers"
+                + "\(HumanText.count(machines, "machine")) of \(slots) workers"
         ]
         lines += Self.estimates(
             "SETTING", forecasts.map { (setting(with: $0.models), $0.forecast, $0.models.complaint) })

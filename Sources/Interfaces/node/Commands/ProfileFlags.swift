@@ -8,21 +8,21 @@ import ClusterModel
 import SystemSupport
 
 /// Which options a command has no flag for.
-package protocol FlagScope {
+protocol FlagScope {
     static var omitted: Set<String> { get }
 }
 
 /// `submit`.
-package enum AllFlags: FlagScope { package static let omitted: Set<String> = [] }
+enum AllFlags: FlagScope { static let omitted: Set<String> = [] }
 
 /// `run` and `redo`, whose outputs follow from elsewhere.
-package enum PageFlags: FlagScope { package static let omitted: Set<String> = ["outputs"] }
+enum PageFlags: FlagScope { static let omitted: Set<String> = ["outputs"] }
 
 /// `plan`, which tries both sets of models.
-package enum PlanFlags: FlagScope { package static let omitted: Set<String> = ["outputs", "models"] }
+enum PlanFlags: FlagScope { static let omitted: Set<String> = ["outputs", "models"] }
 
 /// The recognition options of a command line.
-package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflectable {
+struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflectable {
     private struct Key: CodingKey {
         let stringValue: String
         var intValue: Int? { nil }
@@ -39,9 +39,9 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
 
     private static var options: [Profile.Option] { Profile.options.filter { !Scope.omitted.contains($0.name) } }
 
-    package init() {}
+    init() {}
 
-    package init(from decoder: any Decoder) throws {
+    init(from decoder: any Decoder) throws {
         let values = try decoder.container(keyedBy: Key.self)
         for option in Self.options {
             let key = Key(stringValue: option.name)
@@ -69,10 +69,10 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
         }
     }
 
-    package var customMirror: Mirror { Mirror(self, children: Self.options.map { ("_" + $0.name, Self.argument($0)) }) }
+    var customMirror: Mirror { Mirror(self, children: Self.options.map { ("_" + $0.name, Self.argument($0)) }) }
 
     /// Numbers and lists are left to the node, which refuses them with exit status 3.
-    package func validate() throws {
+    func validate() throws {
         for option in Self.options {
             if let path = files[option.name], asked[option.name] == nil {
                 throw ValidationError("--\(option.flag): \(path) cannot be read, or is not \(option.expected).")

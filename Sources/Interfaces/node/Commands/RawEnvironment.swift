@@ -1,5 +1,6 @@
 // The environment and the terminal, as the system has them.
 
+import ClusterModel
 import Glibc
 
 /// Variables of the environment as bytes.
@@ -21,6 +22,19 @@ enum Terminal {
     /// Whether colours are wanted on a stream (NO_COLOR, https://no-color.org).
     static func usesColor(_ descriptor: CInt) -> Bool {
         isInteractive(descriptor) && (RawEnvironment.value("NO_COLOR")?.isEmpty ?? true)
+    }
+
+    /// Asks a question, and throws unless a person answers yes.
+    ///
+    /// - Parameters:
+    ///   - action: what needs the confirmation, for the error where nobody can be asked.
+    ///   - refusal: the error for any other answer.
+    static func confirm(_ question: String, action: String, refusal: String) throws {
+        guard isatty(STDIN_FILENO) == 1 else {
+            throw OperationError("\(action) was not confirmed", hint: "add --yes", kind: .refused)
+        }
+        Output.message("\(question) [y/N]")
+        guard ["y", "yes"].contains(readLine()?.lowercased()) else { throw OperationError(refusal, kind: .refused) }
     }
 
     /// Lines of the terminal at a stream; nil where it is none.

@@ -10,14 +10,12 @@ import Readers
 import Results
 import SystemSupport
 
-package struct ReadersCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct ReadersCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "readers", abstract: "Manage fallback OCR engines for low-confidence pages.",
         discussion: "Example: node readers install paddle",
         subcommands: [ReadersListCommand.self, ReadersInstallCommand.self, ReadersTestCommand.self],
         defaultSubcommand: ReadersListCommand.self)
-
-    package init() {}
 }
 
 extension ClientOptions {
@@ -41,30 +39,26 @@ struct ReadersListCommand: AsyncParsableCommand {
     @Flag(help: "Print the result as JSON.") var json = false
 
     func run() async throws {
-        try await runCommand {
-            let definitions = try client.readers()
-            if json {
-                let readers = definitions.map { definition in
-                    JSONValue.object([
-                        ("reader", .text(definition.name)), ("place", .text(definition.location)),
-                        ("parallel", JSONValue(definition.parallelCount)),
-                        ("languages", .array(definition.languages.sorted().map { .text($0) })),
-                    ])
-                }
-                Output.resultLine(JSONValue.object([("readers", .array(readers))]).line)
-                return 0
+        let definitions = try client.readers()
+        if json {
+            let readers = definitions.map { definition in
+                JSONValue.object([
+                    ("reader", .text(definition.name)), ("place", .text(definition.location)),
+                    ("parallel", JSONValue(definition.parallelCount)),
+                    ("languages", .array(definition.languages.sorted().map { .text($0) })),
+                ])
             }
-            for definition in definitions {
-                let languages =
-                    definition.languages.isEmpty ? "all languages" : "\(definition.languages.count) languages"
-                Output.resultLine(
-                    "\(definition.name): \(definition.location), \(definition.parallelCount) at a time, \(languages)")
-            }
-            if definitions.isEmpty {
-                Output.message(
-                    "no fallback engines; run `node readers install paddle`, or configure one in [readers.NAME]")
-            }
-            return 0
+            return Output.resultLine([("readers", .array(readers))])
+        }
+        for definition in definitions {
+            let languages =
+                definition.languages.isEmpty ? "all languages" : "\(definition.languages.count) languages"
+            Output.resultLine(
+                "\(definition.name): \(definition.location), \(definition.parallelCount) at a time, \(languages)")
+        }
+        if definitions.isEmpty {
+            Output.message(
+                "no fallback engines; run `node readers install paddle`, or configure one in [readers.NAME]")
         }
     }
 }
@@ -89,21 +83,18 @@ struct ReadersInstallCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await runCommand {
-            let directory = try client.context().absoluteDataDirectory()
-            try ProcessImage.dropRoot(for: SystemService(directory: directory))
-            let installation = PaddleInstallation(dataDirectory: directory)
-            do {
-                try await BlockingQueue("install").run {
-                    try installation.install { Output.message("\($0)…") }
-                }
-            } catch let error as InstallationError {
-                throw OperationError(error.message, hint: error.hint)
+        let directory = try client.context().absoluteDataDirectory()
+        try ProcessImage.dropRoot(for: SystemService(directory: directory))
+        let installation = PaddleInstallation(dataDirectory: directory)
+        do {
+            try await BlockingQueue("install").run {
+                try installation.install { Output.message("\($0)…") }
             }
-            Output.resultLine("\(name) is installed in \(installation.directory)")
-            Output.message("test it: node readers test \(name) PAGE.png; then restart the node")
-            return 0
+        } catch let error as InstallationError {
+            throw OperationError(error.message, hint: error.hint)
         }
+        Output.resultLine("\(name) is installed in \(installation.directory)")
+        Output.message("test it: node readers test \(name) PAGE.png; then restart the node")
     }
 }
 
@@ -119,20 +110,17 @@ struct ReadersTestCommand: AsyncParsableCommand {
     @OptionGroup var client: ClientOptions
 
     func run() async throws {
-        try await runCommand {
-            let definitions = try client.readers()
-            guard let definition = definitions.first(where: { $0.name == name }) else {
-                let names = definitions.map(\.name).joined(separator: ", ")
-                throw OperationError(
-                    "there is no fallback engine '\(name)' on this machine",
-                    hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", kind: .refused)
-            }
-            let reading = try await client.context().read(page, with: definition, language: language)
-            Output.resultLine(reading.text)
-            let confidence = reading.confidence.map { ", confidence \(Int($0.rounded()))" } ?? ""
-            let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
-            Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
-            return 0
+        let definitions = try client.readers()
+        guard let definition = definitions.first(where: { $0.name == name }) else {
+            let names = definitions.map(\.name).joined(separator: ", ")
+            throw OperationError(
+                "there is no fallback engine '\(name)' on this machine",
+                hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", kind: .refused)
         }
+        let reading = try await client.context().read(page, with: definition, language: language)
+        Output.resultLine(reading.text)
+        let confidence = reading.confidence.map { ", confidence \(Int($0.rounded()))" } ?? ""
+        let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
+        Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
     }
 }

@@ -7,55 +7,51 @@ import Operations
 import Submission
 
 /// Options that decide the text of a page.
-package struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
+struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
     @Option(
         name: OptionNames.all("--language"),
         help: ArgumentHelp(
             "Language of the images, such as eng or deu+eng; auto detects it for each page. The default is auto at "
                 + "--quality auto, and eng at the other levels.", valueName: "language"))
-    package var language: String?
+    var language: String?
 
-    @OptionGroup package var byPath: LanguageForOptions
+    @OptionGroup var byPath: LanguageForOptions
 
-    @OptionGroup package var profile: ProfileFlags<Scope>
+    @OptionGroup var profile: ProfileFlags<Scope>
 
-    package init() {}
-
-    package func validate() throws { try LanguageOption.check(language) }
+    func validate() throws { try LanguageOption.check(language) }
 
     var request: RecognitionRequest { RecognitionRequest(language: language, options: profile.asked) }
 }
 
 /// Options that depend on the path of a source.
-package struct LanguageForOptions: ParsableArguments {
+struct LanguageForOptions: ParsableArguments {
     @Option(
         name: .customLong("language-for"), parsing: .singleValue,
         help: ArgumentHelp(
             "Language for sources whose path matches the pattern; the first match wins. Repeatable.",
             valueName: "glob=language"))
-    package var languageFor: [String] = []
+    var languageFor: [String] = []
 
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
             "Take only files that match a pattern, such as '*.tif' or 'master/*'. Repeatable.", valueName: "glob"))
-    package var include: [String] = []
+    var include: [String] = []
 
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp("Leave out files that match a pattern, such as '*/thumbs/*'. Repeatable.", valueName: "glob")
     )
-    package var exclude: [String] = []
+    var exclude: [String] = []
 
     @Option(
         help: ArgumentHelp(
             "Take a METS file's images from this group, such as DEFAULT or A+B, not the largest ones.",
             valueName: "use"))
-    package var fileGroup: String?
+    var fileGroup: String?
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         guard include.count + exclude.count <= SourceFilter.patternLimit, !(include + exclude).contains("") else {
             throw ValidationError(
                 "--include and --exclude take at most \(SourceFilter.patternLimit) non-empty patterns.")

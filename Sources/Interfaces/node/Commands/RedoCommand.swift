@@ -7,8 +7,8 @@ import Reports
 import Results
 
 /// `node redo`.
-package struct RedoCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct RedoCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "redo", abstract: "Rerun OCR on low-confidence results and keep the better text.",
         discussion: """
             Uses the best models unless --language or another recognition option is given. A result \
@@ -17,29 +17,27 @@ package struct RedoCommand: AsyncParsableCommand {
             Example: node redo --batch letters --below-accuracy 90 --quality best
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
-    @OptionGroup package var threshold: ThresholdOptions
+    @OptionGroup var threshold: ThresholdOptions
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(
         name: OptionNames.all("--language"),
         help: ArgumentHelp("Use a different language, such as eng or deu+eng.", valueName: "language"))
-    package var language: String?
+    var language: String?
 
-    @OptionGroup package var profile: ProfileFlags<PageFlags>
+    @OptionGroup var profile: ProfileFlags<PageFlags>
 
     @Flag(help: "Count the matching jobs without changing anything.")
-    package var dryRun = false
+    var dryRun = false
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         guard threshold.value != nil else { throw ValidationError("Specify --below-accuracy or --below-confidence.") }
         if let language, LanguageSpecification.written(language) == nil {
             throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng")
@@ -47,20 +45,18 @@ package struct RedoCommand: AsyncParsableCommand {
         if profile.asked["reader"] == "" { throw ValidationError("--reader needs a name; `node readers` lists them.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            client.noteUnusedConfiguration()
-            if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
-                Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
-            }
-            let (batches, passes) = try await client.withNode { (try await $0.batches(), try await follow($0)) }
-            Output.endProgress()
-            report(passes)
-            for counts in passes.compactMap({ batches.batch(named: batch ?? $0.batch)?.counts }) {
-                noteUnfinished(counts)
-            }
-            return try end(passes)
+    func run() async throws {
+        client.noteUnusedConfiguration()
+        if profile.asked["pdfa"] != nil || profile.asked["coordinates"] != nil {
+            Output.show(.warning("--pdfa and --coordinates change only the outputs of pages whose text improves"))
         }
+        let (batches, passes) = try await client.withNode { (try await $0.batches(), try await follow($0)) }
+        Output.endProgress()
+        report(passes)
+        for counts in passes.compactMap({ batches.batch(named: batch ?? $0.batch)?.counts }) {
+            noteUnfinished(counts)
+        }
+        try end(passes)
     }
 
     /// The last word on each batch.
@@ -78,8 +74,7 @@ package struct RedoCommand: AsyncParsableCommand {
     private func report(_ passes: [RedoProgress]) {
         if json {
             let total = passes.reduce(0) { $0 + $1.newCount }
-            return Output.resultLine(
-                JSONValue.object([("redone", .unsigned(total)), ("batches", .array(passes.map(Self.document)))]).line)
+            return Output.resultLine([("redone", .unsigned(total)), ("batches", .array(passes.map(Self.document)))])
         }
         for pass in passes {
             Output.resultLine(
@@ -103,14 +98,13 @@ package struct RedoCommand: AsyncParsableCommand {
                 + "\(dryRun ? "would" : "will") be recognised again too, but not those of later submissions")
     }
 
-    private func end(_ passes: [RedoProgress]) throws -> Int32 {
+    private func end(_ passes: [RedoProgress]) throws {
         if let skipping = passes.first(where: { $0.skipped > 0 }) {
             throw OperationError(
                 "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
                 hint: "install it on each node and rerun the command")
         }
         try passes.requireConfirmed()
-        return 0
     }
 
     private static func counts(_ pass: RedoProgress) -> String {

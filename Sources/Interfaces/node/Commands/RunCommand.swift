@@ -10,8 +10,8 @@ import Submission
 import SystemSupport
 
 /// `node run`.
-package struct RunCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct RunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run OCR on files or folders and write the results.",
         discussion: """
             Results are written to the --to folder as they finish, mirroring the source tree. The format's \
@@ -31,57 +31,55 @@ package struct RunCommand: AsyncParsableCommand {
             Example: node run scans/ --to text/ -l deu
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(
         help: ArgumentHelp(
             "Files, directories, s3://bucket/prefix, http(s)://…, or - for standard input: an image, or one source per line.",
             valueName: "source"))
-    package var sources: [String] = []
+    var sources: [String] = []
 
-    @OptionGroup package var output: RunOutput
+    @OptionGroup var output: RunOutput
 
-    @OptionGroup package var documents: DocumentFlags
+    @OptionGroup var documents: DocumentFlags
 
     @Flag(help: "Remove stale documents from the output folder, unless they were edited.")
-    package var prune = false
+    var prune = false
 
     @Flag(help: "Replace documents that an earlier run wrote for other sources, or an edited output file.")
-    package var overwrite = false
+    var overwrite = false
 
     @Flag(help: "Detect changed files by their content, not only by size and modification time.")
-    package var checksum = false
+    var checksum = false
 
-    @OptionGroup package var recognition: RecognitionOptions<PageFlags>
+    @OptionGroup var recognition: RecognitionOptions<PageFlags>
 
     @Option(help: ArgumentHelp("A list of sources (as for `node submit`).", valueName: "file"))
-    package var manifest: String?
+    var manifest: String?
 
     @Flag(name: .customLong("null"), help: "Sources on standard input are NUL-separated, as from `find -print0`.")
-    package var isNullSeparated = false
+    var isNullSeparated = false
 
     @Option(
         name: OptionNames.all("--workers"),
         help: ArgumentHelp(
             "Use a temporary node with this many worker processes (default: one per core).", valueName: "n"))
-    package var workers: Int?
+    var workers: Int?
 
     @Option(
         help: ArgumentHelp(
             "How long to wait for unavailable object stores, web servers and fallback engines, such as 90s or 2h (default: 5m).",
             valueName: "time")
     )
-    package var sourcePatience: TimeSpan?
+    var sourcePatience: TimeSpan?
 
     @Flag(help: "Print the final summary as JSON.")
-    package var json = false
+    var json = false
 
     @Flag(name: .shortAndLong, help: "Print only failures and warnings.")
-    package var quiet = false
+    var quiet = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if output.isStream, json { throw ValidationError("--json needs a path for the results: --to DIR or -o FILE.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
@@ -89,34 +87,31 @@ package struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let (gate, opener) = AsyncStream.makeStream(of: Never.self)
-            let task = Task {
-                // Nothing is created before a signal can clean it up.
-                for await _ in gate {}
-                try Task.checkCancellation()
-                return try await work()
-            }
-            // The first lets the command end in order, the second ends it at once.
-            let signals = await SignalWatch { _, isFirst in
-                if isFirst { return task.cancel() }
-                ScratchFolder.removeAll()
-                _exit(Self.signalExitCode)
-            }
-            opener.finish()
-            let result = await task.result
-            Output.endProgress()
-            if signals.hasCome { return Self.signalExitCode }
-            return try result.get()
+    func run() async throws {
+        let (gate, opener) = AsyncStream.makeStream(of: Never.self)
+        let task = Task {
+            // Nothing is created before a signal can clean it up.
+            for await _ in gate {}
+            try Task.checkCancellation()
+            return try await work()
         }
+        // The first lets the command end in order, the second ends it at once.
+        let signals = await SignalWatch { _, isFirst in
+            if isFirst { return task.cancel() }
+            ScratchFolder.removeAll()
+            _exit(Self.signalExitCode)
+        }
+        opener.finish()
+        let result = await task.result
+        Output.endProgress()
+        throw ExitCode(signals.hasCome ? Self.signalExitCode : try result.get())
     }
 
     /// Returns the exit status.
     private func work() async throws -> Int32 {
         let result: RunResult
         do {
-            let display = WaitDisplay(interval: Self.lineInterval, delay: Self.lineInterval)
+            let display = WaitDisplay(lines: Throttle(interval: Self.lineInterval, delay: Self.lineInterval))
             let context = client.context { event in
                 if case .warning = event { return display.show(event) }
                 if !quiet { display.show(event) }
@@ -124,7 +119,7 @@ package struct RunCommand: AsyncParsableCommand {
             result = try await context.run(try await request(context), stream: try OutputFile(path: nil))
         } catch {
             if json, !Task.isCancelled {
-                Output.resultLine(JSONValue.object([OperationError(from: error).member]).line)
+                Output.resultLine([OperationError(from: error).member])
             }
             throw error
         }

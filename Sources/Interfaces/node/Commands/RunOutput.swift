@@ -9,15 +9,15 @@ import Submission
 import SystemSupport
 
 /// `--to`, `--output`, `--format` and `--excel`.
-package struct RunOutput: ParsableArguments {
+struct RunOutput: ParsableArguments {
     @Option(help: ArgumentHelp("Output folder, or - for standard output (the default).", valueName: "dir"))
-    package var to: String?
+    var to: String?
 
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
             "Output file, whose extension selects the format; or a folder, like --to.", valueName: "path"))
-    package var output: String?
+    var output: String?
 
     @Option(
         name: OptionNames.all("--format"), parsing: .singleValue,
@@ -25,19 +25,17 @@ package struct RunOutput: ParsableArguments {
             "Output formats: text (the default), markdown, hocr, alto, page, iiif, tsv, words, pdf (searchable), "
                 + "tables (CSV); or one file for all sources: jsonl, csv, pages, opensearch, dolma, sqlite.",
             valueName: "text,…"))
-    package var format: [String] = []
+    var format: [String] = []
 
     @Flag(help: "Write CSV for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
-    package var excel: Bool = false
-
-    package init() {}
+    var excel: Bool = false
 
     /// The destination as it was typed.
     var name: String { to ?? output ?? "-" }
 
     var isStream: Bool { name == "-" || name == "/dev/stdout" }
 
-    package func validate() throws {
+    func validate() throws {
         if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if name.isEmpty { throw ValidationError("The output must be a path, or - for standard output.") }
         if try askedFormats().count > 1, isStream {

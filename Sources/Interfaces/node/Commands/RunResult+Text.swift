@@ -34,7 +34,7 @@ extension RunResult {
     var work: String {
         var parts: [String] = [summary.work]
         if let folder {
-            parts.append("\(HumanText.count(folder.stale.count)) stale")
+            parts.append("\(HumanText.count(UInt64(folder.stale.count))) stale")
             if folder.pruned > 0 { parts.append("\(HumanText.count(folder.pruned)) pruned") }
         }
         let location: String
@@ -55,7 +55,7 @@ extension RunResult {
         let name: String = HumanText.printable(destination)
         let outcome: String =
             folder != nil
-            ? "\(HumanText.count(written)) new or changed document\(written == 1 ? "" : "s") in \(name)"
+            ? "\(HumanText.count(written, "new or changed document")) in \(name)"
             : written > 0 ? "wrote \(name)" : "\(name) was not written"
         return "\(summary.counts)\(skipped); \(outcome)"
     }
@@ -68,8 +68,8 @@ extension RunResult {
             }
         let members: [(String, JSONValue)] = [
             ("batch", .text(submission.batch)), ("written", .unsigned(written)),
-            ("skipped_total", .unsigned(submission.skippedTotal)), ("stale", .unsigned(folder?.stale.count ?? 0)),
-            ("pruned", .unsigned(folder?.pruned ?? 0)), ("conflicts", .unsigned(folder?.conflicts.count ?? 0)),
+            ("skipped_total", .unsigned(submission.skippedTotal)), ("stale", JSONValue(folder?.stale.count ?? 0)),
+            ("pruned", .unsigned(folder?.pruned ?? 0)), ("conflicts", JSONValue(folder?.conflicts.count ?? 0)),
             ("node", JSONValue(name)), ("state_dir", JSONValue(state)),
         ]
         return .object(members + summary.members + (obstacle.map { [$0.member] } ?? []))

@@ -4,11 +4,10 @@ import Glibc
 import OCRClient
 import Operations
 import Results
-import Synchronization
 
 /// `node search`.
-package struct SearchCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct SearchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "search", abstract: "Search the recognised text.",
         discussion:
             "Prints one line for each matching page. Add ~ after a word to allow for OCR errors; exact matches come first. "
@@ -16,84 +15,84 @@ package struct SearchCommand: AsyncParsableCommand {
             + "could not be searched.\n\nExample: node search 'Isaac~ AND 1900'"
     )
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(
         help: ArgumentHelp(
             "Search terms; supports AND, OR, NOT, -word, \"a phrase\", prefix* and name~.", valueName: "query"))
-    package var query: [String]
+    var query: [String]
 
     @Flag(help: "Treat the words as names: also find their misreadings and the names that sound alike.")
-    package var name: Bool = false
+    var name: Bool = false
 
     @Option(
         help: ArgumentHelp(
             "A file with further variants of names, one group on each line: Schwarz, Black. Implies --name.",
             valueName: "file"))
-    package var variants: String?
+    var variants: String?
 
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(
         help: ArgumentHelp(
             "Search a sink (s3://bucket/prefix or a folder), or a folder written by run, without a node.",
             valueName: "location"))
-    package var from: String?
+    var from: String?
 
     @Option(help: ArgumentHelp("Maximum number of pages, up to 10000.", valueName: "n"))
-    package var limit: UInt32 = 50
+    var limit: UInt32 = 50
 
     @Flag(help: "Write JSON Lines.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let isColored = Terminal.isInteractive(STDOUT_FILENO) && (RawEnvironment.value("NO_COLOR")?.isEmpty ?? true)
-            if query.count > 1, query.contains(where: { $0.contains(" ") && $0.first?.isPunctuation != true }) {
-                Output.message("the shell removes outer quotes; for a phrase, type '\"royal society\"'")
-            }
-            let result: SearchResult = try await search(query.joined(separator: " "))
-            Output.endProgress()
-            for hit in result.hits { Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored)) }
-            let count: Int = result.hits.count
-            if result.hasMore {
-                let advice = count < limit ? "narrow the query" : "raise --limit to see them"
-                Output.message("more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
-            }
-            if let query = result.suggestedQuery {
-                let words: String = result.suggestions.joined(separator: ", ")
-                Output.message(
-                    HumanText.printable("no page matches; did you mean \(words)? To find them, search for: \(query)"))
-            }
-            for warning in result.warnings { Output.message(HumanText.printable(warning)) }
-            if let gap = result.gap { throw gap }
-            return count > 0 ? 0 : 1
+    func run() async throws {
+        let isColored = Terminal.usesColor(STDOUT_FILENO)
+        if query.count > 1, query.contains(where: { $0.contains(" ") && $0.first?.isPunctuation != true }) {
+            Output.message("the shell removes outer quotes; for a phrase, type '\"royal society\"'")
         }
+        let result: SearchResult = try await search(query.joined(separator: " "))
+        Output.endProgress()
+        for hit in result.hits { Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored)) }
+        let count: Int = result.hits.count
+        if result.hasMore {
+            let advice = count < limit ? "narrow the query" : "raise --limit to see them"
+            Output.message("more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
+        }
+        if let query = result.suggestedQuery {
+            let words: String = result.suggestions.joined(separator: ", ")
+            Output.message(
+                HumanText.printable("no page matches; did you mean \(words)? To find them, search for: \(query)"))
+        }
+        for warning in result.warnings { Output.message(HumanText.printable(warning)) }
+        if let gap = result.gap { throw gap }
+        if count == 0 { throw ExitCode.failure }
     }
 
     private func search(_ text: String) async throws -> SearchResult {
-        let progress = IndexProgress()
+        let lines = Throttle(interval: .seconds(10))
+        /// Says why no answer comes yet: drawn on a terminal, else a line now and then.
+        @Sendable func progress(missing: UInt64) {
+            let text = "waiting for the search index to catch up on about \(missing) results"
+            if Terminal.isInteractive(STDERR_FILENO) { return Output.draw(text) }
+            if lines.isDue() { Output.message(text) }
+        }
         let context: OperationContext = client.context()
         var listed: [String]? = name ? [] : nil
         if let variants { listed = try await OperationContext.nameVariants(in: variants, for: text) }
         do {
             guard from != nil || batch == nil && client.dataDir == nil && context.hasOnlyRuns else {
                 return try await context.withNode { [listed] admin in
-                    try await admin.search(text, nameVariants: listed, in: batch, limit: Int(limit)) {
-                        progress.show(missing: $0)
-                    }
+                    try await admin.search(
+                        text, nameVariants: listed, in: batch, limit: Int(limit), whileIndexing: progress)
                 }
             }
-            return try await context.search(text, nameVariants: listed, from: from, batch: batch, limit: limit) {
-                progress.show(missing: $0)
-            }
+            return try await context.search(
+                text, nameVariants: listed, from: from, batch: batch, limit: limit, whileIndexing: progress)
         } catch {
             let failure = OperationError(from: error)
             // Status 1 means that nothing matches.
@@ -138,21 +137,5 @@ package struct SearchCommand: AsyncParsableCommand {
                 ("page", JSONValue(hit.page)), ("pages", JSONValue(hit.pageCount)),
                 ("snippet", .text(marked(hit.markedSnippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
             ] + hit.matchFields)
-    }
-}
-
-/// Says why no answer comes yet: drawn on a terminal, else a line now and then.
-private final class IndexProgress: Sendable {
-    private let lineAt = Mutex<ContinuousClock.Instant?>(nil)
-    private static let lineInterval = Duration.seconds(10)
-
-    func show(missing: UInt64) {
-        let text = "waiting for the search index to catch up on about \(missing) results"
-        if Terminal.isInteractive(STDERR_FILENO) {
-            Output.draw(text)
-        } else if lineAt.withLock({ $0 }).map({ .now - $0 >= Self.lineInterval }) ?? true {
-            lineAt.withLock { $0 = .now }
-            Output.message(text)
-        }
     }
 }

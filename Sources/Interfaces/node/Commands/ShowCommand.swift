@@ -8,38 +8,36 @@ import Results
 import Submission
 
 /// `node show`.
-package struct ShowCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct ShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the details of a job.",
         discussion: "Example: node show --text scans/page-1.png")
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(help: ArgumentHelp("Job ID (32 hexadecimal digits) or source.", valueName: "job|source"))
-    package var job: String
+    var job: String
 
     @Option(help: ArgumentHelp("Look only in this batch.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Print only the recognised text (with --json: include it).")
-    package var text = false
+    var text = false
 
     @Flag(help: "Like --text, but print the discarded text of pages that went to a fallback engine.")
-    package var otherText = false
+    var otherText = false
 
     @Flag(help: "Print JSON, one line per job.")
-    package var json = false
+    var json = false
 
     @Option(
         name: OptionNames.all("--format"),
         help: ArgumentHelp(
             "Print the document instead: text, markdown, tables, hocr, alto, page, tsv, words or pdf.",
             valueName: "format"))
-    package var format: String?
+    var format: String?
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         guard let format else { return }
         if TreeKind(typed: format) == nil {
             throw ValidationError("unknown format '\(format)'; expected one of \(TreeKind.names).")
@@ -49,26 +47,23 @@ package struct ShowCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let printsText: Bool = text || otherText
-            let files: [ShownFile] = try await client.context().show(
-                try JobTarget(job), in: batch, withTexts: printsText || format != nil)
-            if let kind = format.flatMap(TreeKind.init(typed:)) { return try await write(kind, of: files) }
-            if otherText { warnOfKeptText(in: files) }
-            if printsText, !json { return writeTexts(of: files) }
-            for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
-                let (file, detail, record) = job
-                // An old part counts as pending if the new version has its pages too.
-                let counted: Outcome? = file.records.first { $0.job == record.job }?.outcome
-                let isSuperseded: Bool = counted == nil || counted == .pending && record.outcome != .pending
-                if json {
-                    Output.resultLine(document(detail, record, isSuperseded: isSuperseded).line)
-                } else {
-                    Output.result((index > 0 ? "\n" : "") + screen(detail, record.result, isSuperseded: isSuperseded))
-                }
+    func run() async throws {
+        let printsText: Bool = text || otherText
+        let files: [ShownFile] = try await client.context().show(
+            try JobTarget(job), in: batch, withTexts: printsText || format != nil)
+        if let kind = format.flatMap(TreeKind.init(typed:)) { throw ExitCode(try await write(kind, of: files)) }
+        if otherText { warnOfKeptText(in: files) }
+        if printsText, !json { throw ExitCode(writeTexts(of: files)) }
+        for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
+            let (file, detail, record) = job
+            // An old part counts as pending if the new version has its pages too.
+            let counted: Outcome? = file.records.first { $0.job == record.job }?.outcome
+            let isSuperseded: Bool = counted == nil || counted == .pending && record.outcome != .pending
+            if json {
+                Output.resultLine(document(detail, record, isSuperseded: isSuperseded).line)
+            } else {
+                Output.result((index > 0 ? "\n" : "") + screen(detail, record.result, isSuperseded: isSuperseded))
             }
-            return 0
         }
     }
 

@@ -8,8 +8,8 @@ import Results
 import Terminal
 
 /// `node status`.
-package struct StatusCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct StatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show nodes, progress, throughput and ETA.",
         discussion: """
             The node you are connected to is marked with *. With more than 40 nodes, those with problems are listed \
@@ -21,53 +21,50 @@ package struct StatusCommand: AsyncParsableCommand {
             Example: node status --watch
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(
         help: ArgumentHelp(
             "Show one node in detail: its name, ID or a unique ID prefix (default: all nodes).", valueName: "node"))
-    package var node: String?
+    var node: String?
 
     @Option(help: ArgumentHelp("Count only this batch; the exit status is about it too.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(
         help: """
             Show the evidence that each batch is complete and that the cluster may be terminated. This lists the sinks of \
             finished batches. The exit status is then 0 only if every batch is proved complete.
             """)
-    package var why: Bool = false
+    var why: Bool = false
 
     @Flag(help: "Refresh continuously until Ctrl-C.")
-    package var watch = false
+    var watch = false
 
     @Flag(help: "Print JSON (with --watch, one line per refresh).")
-    package var json = false
+    var json = false
 
     @Option(help: ArgumentHelp("How long to wait for the node to respond.", valueName: "time"))
-    package var timeout: TimeSpan = TimeSpan(.seconds(10))
+    var timeout: TimeSpan = TimeSpan(.seconds(10))
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if node != nil, batch != nil { throw ValidationError("Specify a node or --batch, not both.") }
         if why, node != nil || watch { throw ValidationError("--why cannot be combined with a node or --watch.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            try await client.withNode { admin -> Int32 in
-                let isRedrawn = watch && !json && Terminal.isInteractive(STDOUT_FILENO)
-                while true {
-                    var report = try await admin.within(timeout.duration).status(of: node)
-                    if why { return try await explain(admin) }
-                    report = try await restricted(report, admin)
-                    show(report, isRedrawn: isRedrawn)
-                    guard watch else { return node == nil && report.work.completeness.isIncomplete ? 2 : 0 }
-                    try await Task.sleep(for: .seconds(1))
-                }
+    func run() async throws {
+        let status: Int32 = try await client.withNode { admin in
+            let isRedrawn = watch && !json && Terminal.isInteractive(STDOUT_FILENO)
+            while true {
+                var report = try await admin.within(timeout.duration).status(of: node)
+                if why { return try await explain(admin) }
+                report = try await restricted(report, admin)
+                show(report, isRedrawn: isRedrawn)
+                guard watch else { return node == nil && report.work.completeness.isIncomplete ? 2 : 0 }
+                try await Task.sleep(for: .seconds(1))
             }
         }
+        throw ExitCode(status)
     }
 
     /// Applies `--batch`.

@@ -7,8 +7,8 @@ import Results
 import Submission
 
 /// `node submit`.
-package struct SubmitCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct SubmitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "submit", abstract: "Submit images and PDFs to the cluster.",
         discussion: """
             Processing starts with the first file. Resubmitting adds only new and changed files. Directories are \
@@ -30,60 +30,58 @@ package struct SubmitCommand: AsyncParsableCommand {
             Example: node submit --batch letters --language deu ~/scans
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(
         help: ArgumentHelp(
             "Files, directories, s3://bucket/prefix, http(s)://…, or - to read one source per line from standard input.",
             valueName: "source"))
-    package var sources: [String] = []
+    var sources: [String] = []
 
     @Option(
         help: ArgumentHelp(
             "Batch name (default: the batch with the same sources and options, or a new one).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
-    @OptionGroup package var recognition: RecognitionOptions<AllFlags>
+    @OptionGroup var recognition: RecognitionOptions<AllFlags>
 
     @Option(
         help: ArgumentHelp(
             "File or URL that lists the sources: CSV or JSON Lines with a 'source' column and optional 'language' and 'priority' columns, or the manifest.json of an S3 Inventory.",
             valueName: "file"))
-    package var manifest: String?
+    var manifest: String?
 
     @Flag(name: .customLong("null"), help: "Sources on standard input are NUL-separated, as from `find -print0`.")
-    package var isNullSeparated = false
+    var isNullSeparated = false
 
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp("Priority from -1000 to 1000; higher runs first (default: 0).", valueName: "n"))
-    package var priority: Int32?
+    var priority: Int32?
 
     @Option(
         name: [.long, .customLong("to")],
         help: ArgumentHelp(
             "Move results out of the cluster as they finish: to s3://bucket/prefix, or a folder shared by all nodes.",
             valueName: "location"))
-    package var sink: String?
+    var sink: String?
 
     @Flag(help: "Keep submitting new files as they arrive.")
-    package var watch = false
+    var watch = false
 
     @Option(help: ArgumentHelp("Rescan interval for --watch.", valueName: "time"))
-    package var interval: TimeSpan?
+    var interval: TimeSpan?
 
     @Option(help: ArgumentHelp("SQS queue that notifies --watch of new objects.", valueName: "url"))
-    package var queue: String?
+    var queue: String?
 
     @Flag(help: "Count what would be submitted without submitting it.")
-    package var dryRun = false
+    var dryRun = false
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if watch {
             if manifest != nil {
@@ -108,31 +106,29 @@ package struct SubmitCommand: AsyncParsableCommand {
         }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
-            client.noteUnusedConfiguration()
-            if sources == ["-"], interval != nil || queue != nil {
-                Output.show(.warning("--interval and --queue have no effect on standard input"))
-            }
-            let context = client.context { [readsInput = list.readsInput] event in
-                if case .watching(let watches) = event { return report(watches, isFinal: !readsInput) }
-                Output.show(event, showsProgress: !json)
-            }
-            for text in recognition.request.warnings(forOutputs: Profile.Output.allCases) {
-                Output.show(.warning(text))
-            }
-            var request = SubmitRequest(watch ? list : try await context.findingManifest(in: list), recognition.request)
-            (request.batch, request.priority, request.sink, request.isDryRun) = (batch, priority, sink, dryRun)
-            let seconds = interval.map { UInt32(clamping: $0.milliseconds / 1_000) } ?? 0
-            guard
-                let tally = try await watch
-                    ? context.watch(request, intervalSeconds: seconds, queueURL: queue) : context.submit(request)
-            else { return 0 }
-            if tally.isEmpty { Output.message("note: no sources found: the folder or the list is empty") }
-            report(tally)
-            return try tally.shortfall(isDryRun: dryRun)?.exitStatus ?? 0
+    func run() async throws {
+        let list = try recognition.byPath.list(sources, manifest: manifest, isNullSeparated: isNullSeparated)
+        client.noteUnusedConfiguration()
+        if sources == ["-"], interval != nil || queue != nil {
+            Output.show(.warning("--interval and --queue have no effect on standard input"))
         }
+        let context = client.context { [readsInput = list.readsInput] event in
+            if case .watching(let watches) = event { return report(watches, isFinal: !readsInput) }
+            Output.show(event, showsProgress: !json)
+        }
+        for text in recognition.request.warnings(forOutputs: Profile.Output.allCases) {
+            Output.show(.warning(text))
+        }
+        var request = SubmitRequest(watch ? list : try await context.findingManifest(in: list), recognition.request)
+        (request.batch, request.priority, request.sink, request.isDryRun) = (batch, priority, sink, dryRun)
+        let seconds = interval.map { UInt32(clamping: $0.milliseconds / 1_000) } ?? 0
+        guard
+            let tally = try await watch
+                ? context.watch(request, intervalSeconds: seconds, queueURL: queue) : context.submit(request)
+        else { return }
+        if tally.isEmpty { Output.message("note: no sources found: the folder or the list is empty") }
+        report(tally)
+        if let shortfall = try tally.shortfall(isDryRun: dryRun) { throw ExitCode(shortfall.exitStatus) }
     }
 
     private func report(_ watches: [WatchDetail], isFinal: Bool) {

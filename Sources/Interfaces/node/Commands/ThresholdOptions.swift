@@ -4,28 +4,26 @@ import ArgumentParser
 import ClusterModel
 
 /// A confidence or an estimated accuracy.
-package struct ThresholdOptions: ParsableArguments {
+struct ThresholdOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Select done jobs with a page below this estimated accuracy (at most 100). The review lists those below 90.",
             valueName: "percent"))
-    package var belowAccuracy: Float?
+    var belowAccuracy: Float?
 
     @Option(
         name: OptionNames.all("--below-confidence"),
         help: ArgumentHelp(
             "Select done jobs with a page below this confidence (at most 100). A page with large unrecognised areas counts as 0.",
             valueName: "n"))
-    package var belowConfidence: Float?
-
-    package init() {}
+    var belowConfidence: Float?
 
     /// Nil if neither flag is given.
     var value: PageThreshold? {
         belowAccuracy.map { PageThreshold($0, isAccuracy: true) } ?? belowConfidence.map { PageThreshold($0) }
     }
 
-    package func validate() throws {
+    func validate() throws {
         guard belowAccuracy == nil || belowConfidence == nil else {
             throw ValidationError("--below-accuracy cannot be combined with --below-confidence.")
         }

@@ -4,12 +4,12 @@ import ArgumentParser
 import ClusterConfiguration
 
 /// A duration of a command line.
-package struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
-    package let duration: Duration
+struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
+    let duration: Duration
 
-    package init(_ duration: Duration) { self.duration = duration }
+    init(_ duration: Duration) { self.duration = duration }
 
-    package init?(argument: String) {
+    init?(argument: String) {
         if let seconds = Double(argument), seconds.isFinite, (0...1e9).contains(seconds) {
             duration = .seconds(seconds)
             return
@@ -30,9 +30,9 @@ package struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
     }
 
     /// How help shows a default: as it would be typed.
-    package var defaultValueDescription: String { Quantity.text(duration) }
+    var defaultValueDescription: String { Quantity.text(duration) }
 
-    package var milliseconds: Int64 {
+    var milliseconds: Int64 {
         let (seconds, attoseconds) = duration.components
         return seconds * 1_000 + attoseconds / 1_000_000_000_000_000
     }

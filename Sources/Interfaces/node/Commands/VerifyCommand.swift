@@ -7,8 +7,8 @@ import Synchronization
 import Terminal
 
 /// `node verify`.
-package struct VerifyCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct VerifyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "verify",
         abstract: "Rerun a sample on other nodes and compare the results.",
         discussion: """
@@ -20,39 +20,44 @@ package struct VerifyCommand: AsyncParsableCommand {
             Example: node verify --sample 1% --batch letters
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Sample size: a percentage of the done jobs (1%) or a count (200).", valueName: "size"))
-    package var sample = SampleSize.share(0.01)
+    var sample = SampleSize.share(0.01)
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let gathered = Mutex(VerifyReport())
-            let progress = VerifyProgress()
-            try await client.withNode { admin in
-                try await admin.verify(sample, of: batch) { event in
-                    gathered.withLock { report in
-                        report.take(event)
-                        progress.show(report)
-                    }
+    func run() async throws {
+        let gathered = Mutex(VerifyReport())
+        let updates = Throttle(interval: Terminal.isInteractive(STDERR_FILENO) ? .milliseconds(200) : .seconds(10))
+        try await client.withNode { admin in
+            try await admin.verify(sample, of: batch) { event in
+                gathered.withLock { report in
+                    report.take(event)
+                    if updates.isDue(), !report.isComplete { showProgress(report) }
                 }
             }
-            let report: VerifyReport = gathered.withLock { $0 }
-            Output.endProgress()
-            guard report.isComplete else {
-                throw OperationError("the node stopped before the sample was finished", hint: "rerun the command")
-            }
-            Output.result(json ? report.json.line + "\n" : report.text)
-            for note in report.notes { Output.message("note: \(note)") }
-            return report.exitCode
+        }
+        let report: VerifyReport = gathered.withLock { $0 }
+        Output.endProgress()
+        guard report.isComplete else {
+            throw OperationError("the node stopped before the sample was finished", hint: "rerun the command")
+        }
+        Output.result(json ? report.json.line + "\n" : report.text)
+        for note in report.notes { Output.message("note: \(note)") }
+        throw ExitCode(report.exitCode)
+    }
+
+    /// What is said while the sample is worked off.
+    private func showProgress(_ report: VerifyReport) {
+        if Terminal.isInteractive(STDERR_FILENO) {
+            Output.draw(Output.bar(report.ended, of: report.wanted, report.counts))
+        } else if report.ended > 0 {
+            Output.message("\(HumanText.count(report.ended)) of \(HumanText.count(report.wanted)): \(report.counts)")
         }
     }
 }
@@ -75,27 +80,6 @@ extension SampleSize: ExpressibleByArgument, CustomStringConvertible {
         switch self {
         case .count(let count): "\(count)"
         case .share(let share): "\(HumanText.rate(share * 100).replacing(".0", with: ""))%"
-        }
-    }
-}
-
-/// What is said while the sample is worked off.
-private final class VerifyProgress: Sendable {
-    private let isInteractive = Terminal.isInteractive(STDERR_FILENO)
-    private let shown = Mutex<ContinuousClock.Instant?>(nil)
-
-    func show(_ report: VerifyReport) {
-        let interval = isInteractive ? Duration.milliseconds(200) : .seconds(10)
-        let isDue = shown.withLock { shown in
-            if let last = shown, ContinuousClock.now - last < interval { return false }
-            shown = .now
-            return true
-        }
-        guard isDue, !report.isComplete else { return }
-        if isInteractive {
-            Output.draw(Output.bar(report.ended, of: report.wanted, report.counts))
-        } else if report.ended > 0 {
-            Output.message("\(HumanText.count(report.ended)) of \(HumanText.count(report.wanted)): \(report.counts)")
         }
     }
 }

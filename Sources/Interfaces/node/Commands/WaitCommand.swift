@@ -8,8 +8,8 @@ import Results
 import Synchronization
 
 /// `node wait`.
-package struct WaitCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct WaitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "wait", abstract: "Wait until all jobs have finished and their results are replicated.",
         discussion: """
             Does not wait for files that a running watch submits later.
@@ -20,58 +20,54 @@ package struct WaitCommand: AsyncParsableCommand {
             Example: node wait --batch letters --timeout 1h
             """)
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Option(help: ArgumentHelp("Maximum time to wait, such as 90s, 5m or 2h.", valueName: "time"))
-    package var timeout: TimeSpan?
+    var timeout: TimeSpan?
 
     @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
-    package var allowFailed = false
+    var allowFailed = false
 
     @Flag(help: "Print one JSON line per update.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let display = WaitDisplay(interval: .seconds(10))
-            let latest = Latest()
-            let context = client.context { event in
-                guard json else { return display.show(event) }
-                if case .progress(let progress) = event, !progress.finished {
-                    latest.progress.withLock { $0 = progress }
-                    Output.resultLine(JSONValue.object(Self.members(progress, nil)).line)
-                }
+    func run() async throws {
+        let display = WaitDisplay(lines: Throttle(interval: .seconds(10)))
+        let latest = Latest()
+        let context = client.context { event in
+            guard json else { return display.show(event) }
+            if case .progress(let progress) = event, !progress.finished {
+                latest.progress.withLock { $0 = progress }
+                Output.resultLine(Self.members(progress, nil))
             }
-            let result: WaitResult
-            do {
-                result = try await context.cluster().wait(batch: batch, timeout: timeout?.duration)
-            } catch  where json {
-                // With the counts, which scripts read from the last line.
-                let counts = latest.progress.withLock { $0 }.map { Self.members($0, nil) } ?? []
-                Output.resultLine(JSONValue.object(counts + [OperationError(from: error).member]).line)
-                throw error
-            }
-            let last = result.progress
-            if last.watches > 0 {
-                let subject = last.watches == 1 ? "1 watch is" : "\(HumanText.count(last.watches)) watches are"
-                Output.message("note: \(subject) running: more jobs may arrive (node watch ls)")
-            }
-            if last.watches == 0, last.done + last.failed + last.cancelled == 0 {
-                Output.show(.warning("there are no jobs to wait for"))
-            }
-            Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
-            let notes = [
-                result.files.note(batch: batch),
-                LowConfidencePages.note(last.lowConfidencePages ?? 0, isComplete: last.hasAllConfidences, batch: batch),
-            ]
-            for case let note? in notes where !json { Output.message(note) }
-            return allowFailed ? 0 : result.verdict.shortfall?.exitStatus ?? 0
         }
+        let result: WaitResult
+        do {
+            result = try await context.cluster().wait(batch: batch, timeout: timeout?.duration)
+        } catch  where json {
+            // With the counts, which scripts read from the last line.
+            let counts = latest.progress.withLock { $0 }.map { Self.members($0, nil) } ?? []
+            Output.resultLine(counts + [OperationError(from: error).member])
+            throw error
+        }
+        let last = result.progress
+        if last.watches > 0 {
+            let subject = last.watches == 1 ? "1 watch is" : "\(HumanText.count(last.watches)) watches are"
+            Output.message("note: \(subject) running: more jobs may arrive (node watch ls)")
+        }
+        if last.watches == 0, last.done + last.failed + last.cancelled == 0 {
+            Output.show(.warning("there are no jobs to wait for"))
+        }
+        Output.resultLine(json ? JSONValue.object(Self.members(last, result.files)).line : last.summary)
+        let notes = [
+            result.files.note(batch: batch),
+            LowConfidencePages.note(last.lowConfidencePages ?? 0, isComplete: last.hasAllConfidences, batch: batch),
+        ]
+        for case let note? in notes where !json { Output.message(note) }
+        if !allowFailed, let shortfall = result.verdict.shortfall { throw ExitCode(shortfall.exitStatus) }
     }
 
     private final class Latest: Sendable { let progress = Mutex<WaitProgress?>(nil) }

@@ -9,84 +9,72 @@ import Results
 import Terminal
 
 /// `node watch`.
-package struct WatchCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct WatchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "watch", abstract: "List and stop watches (started by `node submit --watch`).",
         subcommands: [WatchListCommand.self, WatchStopCommand.self])
-
-    package init() {}
 }
 
 /// `node watch ls`.
-package struct WatchListCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct WatchListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List watches with their node, progress and errors.",
         discussion: "Example: node watch ls --batch letters", aliases: ["list"])
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func run() async throws {
-        try await runCommand {
-            let watches = try await client.withNode { try await $0.watches(of: batch) }
-            if json {
-                Output.resultLine(JSONValue.object([("watches", .array(watches.map(WatchText.json)))]).line)
-            } else if watches.isEmpty {
-                Output.message("there are no watches; start one with `node submit --watch`")
-            } else {
-                for line in WatchText.lines(watches) { Output.resultLine(line) }
-            }
-            return 0
+    func run() async throws {
+        let watches = try await client.withNode { try await $0.watches(of: batch) }
+        if json {
+            Output.resultLine([("watches", .array(watches.map(WatchText.json)))])
+        } else if watches.isEmpty {
+            Output.message("there are no watches; start one with `node submit --watch`")
+        } else {
+            for line in WatchText.lines(watches) { Output.resultLine(line) }
         }
     }
 }
 
 /// `node watch stop`.
-package struct WatchStopCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct WatchStopCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "stop", abstract: "Stop watches; jobs that they submitted are kept.",
         discussion: "Example: node watch stop 3fa9c1")
 
-    @OptionGroup package var client: ClientOptions
+    @OptionGroup var client: ClientOptions
 
     @Argument(help: ArgumentHelp("Watch IDs or unique ID prefixes.", valueName: "id"))
-    package var ids: [String] = []
+    var ids: [String] = []
 
     @Option(help: ArgumentHelp("Stop all watches of this batch.", valueName: "name"))
-    package var batch: String?
+    var batch: String?
 
     @Flag(help: "Print the result as JSON.")
-    package var json = false
+    var json = false
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if ids.isEmpty == (batch == nil) { throw ValidationError("Specify watch IDs or --batch.") }
     }
 
-    package func run() async throws {
-        try await runCommand {
-            let stopped = try await client.withNode { try await $0.stopWatches(ids, of: batch) }
+    func run() async throws {
+        let stopped = try await client.withNode { try await $0.stopWatches(ids, of: batch) }
+        for watch in stopped {
+            guard let reason = watch.reason else { continue }
+            Output.message("warning: watch \(watch.id.prefix(8)): \(reason); submit its source once more")
+        }
+        if json {
+            Output.resultLine([("stopped", .array(stopped.map { .text($0.id) }))])
+        } else {
             for watch in stopped {
-                guard let reason = watch.reason else { continue }
-                Output.message("warning: watch \(watch.id.prefix(8)): \(reason); submit its source once more")
+                Output.resultLine("watch \(watch.id.prefix(8)) of \(watch.source.text) is stopped")
             }
-            if json {
-                Output.resultLine(JSONValue.object([("stopped", .array(stopped.map { .text($0.id) }))]).line)
-            } else {
-                for watch in stopped {
-                    Output.resultLine("watch \(watch.id.prefix(8)) of \(watch.source.text) is stopped")
-                }
-                if stopped.isEmpty { Output.message("none of them was running") }
-            }
-            return 0
+            if stopped.isEmpty { Output.message("none of them was running") }
         }
     }
 }
