@@ -88,14 +88,8 @@ final class Inbox: @unchecked Sendable {
         probes.removeFirst(first.count)
         let received = first + takeMessages(limit: limit / 2 - first.count)
         let rest = limit - received.count
-        let taken: [CoordinatorInput]
-        if inputs.count <= rest {
-            taken = inputs
-            inputs = []
-        } else {
-            taken = Array(inputs.prefix(rest))
-            inputs.removeFirst(rest)
-        }
+        let taken: [CoordinatorInput] = Array(inputs.prefix(rest))
+        inputs.removeFirst(taken.count)
         return received.isEmpty ? taken : received + taken
     }
 

@@ -205,13 +205,10 @@ package struct NodeEngine: Sendable {
 
     /// The pages that a worker has recognised; nil for a failure or a deduplicated result.
     private static func pageCount(of outcome: WorkOutcome) -> Int? {
-        switch outcome {
-        case .recognised(let stored), .recognisedFirstPart(let stored, _):
-            (try? ResultCodec.decode(stored.body, withOutputs: false)).flatMap {
-                $0.reused == nil ? $0.pages.count : nil
-            }
-        case .failed, .returned: nil
+        guard let result = (outcome.recognition?.result).flatMap(ResultCodec.summary), result.reused == nil else {
+            return nil
         }
+        return result.pages.count
     }
 
     private static func pool(

@@ -10,11 +10,6 @@ package struct SlotTimes: Hashable, Sendable {
     package var busyNanoseconds: Int64
     /// In which they had a job and waited for its image.
     package var waitingNanoseconds: Int64
-
-    package init(busyNanoseconds: Int64, waitingNanoseconds: Int64) {
-        self.busyNanoseconds = busyNanoseconds
-        self.waitingNanoseconds = waitingNanoseconds
-    }
 }
 
 extension StepLoop {

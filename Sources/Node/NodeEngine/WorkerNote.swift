@@ -30,10 +30,7 @@ package final class WorkerNote: Sendable {
         faults.note(event)
         switch event {
         case .started(_, _, let sandbox, let engine):
-            let old = reports.withLock { reports in
-                defer { reports = Reports(sandbox: sandbox, engine: engine) }
-                return reports
-            }
+            let old = reports.withLock { exchange(&$0, with: Reports(sandbox: sandbox, engine: engine)) }
             if old.sandbox != sandbox { log(sandbox) }
             if old.engine != engine { logger.info("engine: \(engine.text)") }
         case .fastEngineTurnedOff(let reason):

@@ -10,26 +10,22 @@ import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
+import SwiftProtobuf
 import Synchronization
 import Transport
 import Wire
 
 /// What the answers to other nodes are made of.
 struct PeerService: Sendable {
-    let cluster: ClusterIdentity
-    let loop: GossipLoop
-    let keys: KeyringStore
-    /// What this node knows.
-    let own: NodeAnswers
+    let access: PeerAccess
     /// What other nodes pass on.
     let commands: AdminService
-    let work: StepLoop
-    let feed: MemberFeed
-    let address: AddressWatch
-    let sources: SourcePeerAnswers
-    let deduplicator: Deduplicator?
+    let sources: NodeSources
+
+    /// What this node knows.
+    var own: NodeAnswers { commands.own }
     /// Requests and messages that could not be decoded.
-    let malformed: Tally
+    var malformed: Tally { access.malformed }
 }
 
 /// Lets the calls of others in once there is a service. That is a circle: the datagrams, which the service answers as well,
@@ -41,20 +37,14 @@ package final class PeerCallGate: Sendable {
 
     /// Lets calls in, and has them answered by these parts of the node.
     package func open(_ access: PeerAccess, commands: AdminService, sources: NodeSources) {
-        let service = PeerService(
-            cluster: access.cluster, loop: access.loop, keys: access.keys, own: commands.own, commands: commands,
-            work: commands.loop, feed: access.feed, address: access.address, sources: sources.answers,
-            deduplicator: sources.deduplicator, malformed: access.malformed)
-        held.withLock { $0 = service }
+        held.withLock { $0 = PeerService(access: access, commands: commands, sources: sources) }
     }
 
     private var present: PeerService? { held.withLock { $0 } }
 
     private var service: PeerService {
         get throws {
-            guard let present else {
-                throw OperationError("the node is starting", kind: .unavailable, code: "starting")
-            }
+            guard let present else { throw OperationError.starting }
             return present
         }
     }
@@ -81,31 +71,29 @@ package final class PeerCallGate: Sendable {
                 return GossipCodec.encode(.refused(.unavailable))
             }
             if let requester = state.sender.facts?.endpoint,
-                present.address.obstacle(toward: requester, isOutgoing: false) != nil
+                present.access.address.obstacle(toward: requester, isOutgoing: false) != nil
             {
                 return GossipCodec.encode(.refused(.unavailable))
             }
-            return GossipCodec.encode(await present.loop.answer(state))
+            return GossipCodec.encode(await present.access.loop.answer(state))
         }
         answers.answer(PeerMethod.Probe.self) { [self] request, peer in
             guard let present else { return Ocr_V1_ProbeResponse() }
-            let cluster = present.cluster
+            let cluster = present.access.cluster
             guard let packet = try? GossipCodec.decode(request, cluster: cluster), packet.sender.id == peer else {
                 present.malformed.add(1)
                 return GossipCodec.probeResponse(packet: nil, cluster: cluster)
             }
-            var response = GossipCodec.probeResponse(packet: await present.loop.answer(packet), cluster: cluster)
+            var response = GossipCodec.probeResponse(packet: await present.access.loop.answer(packet), cluster: cluster)
             if request.hasCallBack {
                 await CallBack.carryOut(
-                    request.callBack, of: peer, await present.keys.current, cluster, into: &response)
+                    request.callBack, of: peer, await present.access.keys.current, cluster, into: &response)
             }
             return response
         }
         answers.answer(PeerMethod.Keyring.self) { [self] request, _ in
-            if let present { return await present.keys.answer(request) }
-            var response = Ocr_V1_KeyringResponse()
-            response.refusal = "the node is starting"
-            return response
+            if let present { return await present.access.keys.answer(request) }
+            return Ocr_V1_KeyringResponse.with { $0.refusal = "the node is starting" }
         }
     }
 
@@ -130,13 +118,13 @@ package final class PeerCallGate: Sendable {
             return Ocr_V1_DeliverResponse()
         }
         answers.stream(PeerMethod.ReadSource.self) { [self] request, _, send in
-            try await service.sources.readSource(request, send: send)
+            try await service.sources.answers.readSource(request, send: send)
         }
         answers.answer(PeerMethod.OfferSpool.self) { [self] offer, _ in
-            try await service.sources.offerSpool(offer)
+            try await service.sources.answers.offerSpool(offer)
         }
         answers.receive(PeerMethod.WriteSpool.self) { [self] chunks, _ in
-            try await service.sources.writeSpool(chunks)
+            try await service.sources.answers.writeSpool(chunks)
         }
         answers.stream(PeerMethod.ReadModel.self) { [self] request, _, send in
             for chunk in try await service.commands.sinks.models.chunks(for: request) { try await send(chunk) }
@@ -154,7 +142,7 @@ package final class PeerCallGate: Sendable {
                 throw error
             }
             // A node that reuses nothing remembers nothing.
-            return ContentCodec.encode(found: service.deduplicator?.answer(message) ?? [])
+            return ContentCodec.encode(found: service.sources.deduplicator?.answer(message) ?? [])
         }
     }
 
@@ -240,7 +228,7 @@ extension PeerService {
                 "at most \(Limits.deliveryMessageCount) messages are allowed per delivery")
         }
         // One of whom nobody has heard yet tries again until membership knows it.
-        guard feed.knows(peer) else {
+        guard access.feed.knows(peer) else {
             response.busy = true
             return response
         }
@@ -255,7 +243,7 @@ extension PeerService {
             }
         }
         let byteCount = messages.reduce(0) { $0 + $1.approximateByteCount }
-        response.busy = !work.deliver(messages, from: peer, byteCount: byteCount)
+        response.busy = !commands.loop.deliver(messages, from: peer, byteCount: byteCount)
         return response
     }
 }

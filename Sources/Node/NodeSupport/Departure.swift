@@ -437,10 +437,7 @@ package final class Departure: Sendable {
 
     /// Wakes every waiter, so that it checks its condition again.
     private func wake() {
-        let watchers = state.withLock { state in
-            defer { state.watchers = [] }
-            return state.watchers
-        }
+        let watchers = state.withLock { exchange(&$0.watchers, with: []) }
         for watcher in watchers { watcher.resume() }
     }
 }

@@ -13,17 +13,6 @@ import SystemSupport
 import Transport
 import Wire
 
-/// What has gone through the socket since the start.
-package struct DatagramCounts: Sendable {
-    package var sent = 0
-    var sentBytes = 0
-    package var received = 0
-    var receivedBytes = 0
-    /// Sends that the kernel refused: no route, a full buffer, a firewall's rule.
-    var unsent = 0
-    package var dropped = DropCounts()
-}
-
 /// What the loop asks of the rest of the node; called on its thread, must not wait.
 struct GossipHooks: Sendable {
     /// Effects that need TCP or the disk.
@@ -58,7 +47,7 @@ package final class GossipLoop: Sendable {
         case input(MembershipInput)
         case keyring(Keyring)
         /// Called with nil when the loop has ended.
-        case inspect(@Sendable ((core: Membership, counts: DatagramCounts)?) -> Void)
+        case inspect(@Sendable ((core: Membership, counts: DropCounts)?) -> Void)
     }
 
     private struct Shared {
@@ -94,7 +83,7 @@ package final class GossipLoop: Sendable {
     ) {
         OSThread.start("gossip") { [self] in
             var core = makeCore(now)
-            var counts = DatagramCounts()
+            var counts = DropCounts()
             var sealer = GossipSealer(keyring: keyring, cluster: cluster, identity: core.identity)
             var opener = GossipOpener(keyring: keyring, cluster: cluster)
             run(&core, &counts, &sealer, &opener, primary: keyring.primary)
@@ -118,52 +107,49 @@ package final class GossipLoop: Sendable {
     /// already running.
     package func postFromPeriodicTask(_ input: MembershipInput) { shared.withLock { $0.items.append(.input(input)) } }
 
-    private func put(_ item: Item) {
-        shared.withLock { if !$0.hasEnded { $0.items.append(item) } }
+    private func put(_ item: Item) { _ = whileRunning { $0.items.append(item) } }
+
+    /// Makes a change and wakes the thread. Returns false, without the change, if the loop has ended.
+    private func whileRunning(_ change: (inout Shared) -> Void) -> Bool {
+        let isRunning: Bool = shared.withLock { shared in
+            if !shared.hasEnded { change(&shared) }
+            return !shared.hasEnded
+        }
         socket.wake()
+        return isRunning
     }
 
     /// Reads the membership core between two turns. Returns nil after the loop has ended.
     package func inspect<Value: Sendable>(
-        _ read: @escaping @Sendable (Membership, DatagramCounts) -> Value
+        _ read: @escaping @Sendable (Membership, DropCounts) -> Value
     ) async -> Value? {
         await withCheckedContinuation { (continuation: CheckedContinuation<Value?, Never>) in
-            let hasEnded = shared.withLock { shared in
-                if !shared.hasEnded {
-                    shared.items.append(
-                        .inspect { state in continuation.resume(returning: state.map { read($0.core, $0.counts) }) })
-                }
-                return shared.hasEnded
-            }
-            if hasEnded { continuation.resume(returning: nil) } else { socket.wake() }
+            let item = Item.inspect { state in continuation.resume(returning: state.map { read($0.core, $0.counts) }) }
+            if !whileRunning({ $0.items.append(item) }) { continuation.resume(returning: nil) }
         }
     }
 
     /// The answer to a peer's half of an exchange.
     package func answer(_ state: StateExchange) async -> ExchangeReply {
         await withCheckedContinuation { continuation in
-            let hasEnded = shared.withLock { shared in
-                if shared.hasEnded { return true }
+            let isQueued: Bool = whileRunning { shared in
                 let stream = Self.takeStream(&shared)
                 shared.exchanges[stream] = continuation
                 shared.items.append(.input(.exchangeRequested(stream, state)))
-                return false
             }
-            if hasEnded { continuation.resume(returning: .refused(.unavailable)) } else { socket.wake() }
+            if !isQueued { continuation.resume(returning: .refused(.unavailable)) }
         }
     }
 
     /// The answer to a peer's probe over TCP; nil where a datagram would not have been answered either.
     package func answer(_ probe: GossipPacket) async -> GossipPacket? {
         await withCheckedContinuation { continuation in
-            let hasEnded = shared.withLock { shared in
-                if shared.hasEnded { return true }
+            let isQueued: Bool = whileRunning { shared in
                 let stream = Self.takeStream(&shared)
                 shared.probes[stream] = continuation
                 shared.items.append(.input(.probeRequested(stream, probe)))
-                return false
             }
-            if hasEnded { continuation.resume(returning: nil) } else { socket.wake() }
+            if !isQueued { continuation.resume(returning: nil) }
         }
     }
 
@@ -179,18 +165,14 @@ package final class GossipLoop: Sendable {
     package func leave(comesBack: Bool = false) async {
         post(comesBack ? .leaveForRestart : .leave)
         await withCheckedContinuation { continuation in
-            let hasEnded = shared.withLock { shared in
-                if !shared.hasEnded { shared.endWaiters.append(continuation) }
-                return shared.hasEnded
-            }
-            if hasEnded { continuation.resume() }
+            if !whileRunning({ $0.endWaiters.append(continuation) }) { continuation.resume() }
         }
     }
 
     // MARK: On the thread
 
     private func run(
-        _ core: inout Membership, _ counts: inout DatagramCounts, _ sealer: inout GossipSealer,
+        _ core: inout Membership, _ counts: inout DropCounts, _ sealer: inout GossipSealer,
         _ opener: inout GossipOpener, primary first: ClusterKey
     ) {
         var primary = first
@@ -202,10 +184,7 @@ package final class GossipLoop: Sendable {
         var periodicTasks: [PeriodicTask] = []
         var lastPeriodicTasks = now
         while true {
-            for item in shared.withLock({ shared in
-                defer { shared.items = [] }
-                return shared.items
-            }) {
+            for item in shared.withLock({ exchange(&$0.items, with: []) }) {
                 switch item {
                 case .input(let input): core.handle(input, at: now, into: &effects)
                 case .keyring(let keyring):
@@ -228,7 +207,7 @@ package final class GossipLoop: Sendable {
             }
             let time = now
             if let due = core.nextDeadline, due <= time { core.handle(.timer, at: time, into: &effects) }
-            for effect in effects where !carryOut(effect, core, &counts, &sealer, lagging) { return }
+            for effect in effects where !carryOut(effect, core, &sealer, lagging) { return }
             let isChanged = effects.contains { if case .event(let event) = $0 { event.changesMembers } else { false } }
             if isChanged { hooks.onMembers(core.members) }
             effects.removeAll(keepingCapacity: true)
@@ -244,39 +223,32 @@ package final class GossipLoop: Sendable {
     }
 
     private func receive(
-        into buffer: UnsafeMutableRawBufferPointer, _ core: inout Membership, _ counts: inout DatagramCounts,
+        into buffer: UnsafeMutableRawBufferPointer, _ core: inout Membership, _ counts: inout DropCounts,
         _ opener: inout GossipOpener, _ effects: inout [MembershipEffect],
         onKey: (Endpoint, ClusterKey) -> Void
     ) {
         for _ in 0..<Self.turnDatagramCount {
             guard let (count, source) = socket.receive(into: buffer) else { return }
-            counts.received += 1
-            counts.receivedBytes += count
             do throws(DroppedDatagram) {
                 guard count <= Limits.datagramByteCount else { throw .oversize }
                 let packet = try opener.open(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
                 if let key = opener.latestKey { onKey(source, key) }
                 core.handle(.datagram(packet, from: source), at: now, into: &effects)
             } catch {
-                counts.dropped.note(error)
+                counts.note(error)
             }
         }
     }
 
     /// Returns false when the loop has to end.
     private func carryOut(
-        _ effect: MembershipEffect, _ core: Membership, _ counts: inout DatagramCounts, _ sealer: inout GossipSealer,
+        _ effect: MembershipEffect, _ core: Membership, _ sealer: inout GossipSealer,
         _ lagging: [Endpoint: ClusterKey]
     ) -> Bool {
         switch effect {
         case .send(let packet, let endpoint):
             let bytes = sealer.seal(packet, with: lagging[endpoint])
-            if hooks.maySend(packet, endpoint), socket.send(bytes, to: endpoint) {
-                counts.sent += 1
-                counts.sentBytes += bytes.count
-            } else {
-                counts.unsent += 1
-            }
+            if hooks.maySend(packet, endpoint) { socket.send(bytes, to: endpoint) }
         case .replyToExchange(let stream, let reply):
             shared.withLock { $0.exchanges.removeValue(forKey: stream) }?.resume(returning: reply)
         case .replyToProbe(let stream, let packet):
@@ -296,20 +268,11 @@ package final class GossipLoop: Sendable {
 
     /// Answers everybody who still waits.
     private func finish() {
-        let (items, exchanges, probes, waiters) = shared.withLock { shared in
-            shared.hasEnded = true
-            defer {
-                shared.items = []
-                shared.exchanges = [:]
-                shared.probes = [:]
-                shared.endWaiters = []
-            }
-            return (shared.items, shared.exchanges, shared.probes, shared.endWaiters)
-        }
-        for case .inspect(let read) in items { read(nil) }
-        for continuation in exchanges.values { continuation.resume(returning: .refused(.unavailable)) }
-        for continuation in probes.values { continuation.resume(returning: nil) }
-        for waiter in waiters { waiter.resume() }
+        let left: Shared = shared.withLock { exchange(&$0, with: Shared(hasEnded: true)) }
+        for case .inspect(let read) in left.items { read(nil) }
+        for continuation in left.exchanges.values { continuation.resume(returning: .refused(.unavailable)) }
+        for continuation in left.probes.values { continuation.resume(returning: nil) }
+        for waiter in left.endWaiters { waiter.resume() }
         socket.close()
     }
 }

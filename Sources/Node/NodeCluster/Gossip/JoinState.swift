@@ -98,10 +98,7 @@ final class JoinState: Sendable {
     }
 
     private func failWaiters(_ failure: OperationError, code: String = "join") {
-        let waiters = state.withLock { state in
-            defer { state.waiters = [:] }
-            return Array(state.waiters.values)
-        }
+        let waiters = state.withLock { exchange(&$0.waiters, with: [:]) }.values
         for waiter in waiters {
             waiter.resume(
                 throwing: OperationError(

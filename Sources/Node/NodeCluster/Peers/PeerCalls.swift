@@ -16,13 +16,6 @@ struct PeerCalls: Sendable {
     /// Small writes, one after the other, off the gossip thread and off the cooperative pool.
     private let disk = DispatchQueue(label: "cluster-files")
 
-    init(clients: PeerClients, cluster: ClusterIdentity, directory: String, logger: Logger) {
-        self.clients = clients
-        self.cluster = cluster
-        self.directory = directory
-        self.logger = logger
-    }
-
     func carryOut(_ effect: MembershipEffect, _ post: @escaping @Sendable (MembershipInput) -> Void) {
         switch effect {
         case .exchange(let stream, let state, let endpoint, let member, let timeout):

@@ -13,14 +13,6 @@ import Membership
 import Synchronization
 import Transport
 
-/// Counters of the messages that a `PeerSender` has delivered and dropped since the node started.
-package struct SenderCounts: Sendable {
-    var delivered = 0
-    var deliveries = 0
-    /// Dropped because a queue was full, nobody knew where the peer is, or a call failed.
-    package var dropped = 0
-}
-
 /// Queues coordination messages for each peer and sends them in batches, without blocking the caller.
 package final class PeerSender: Sendable {
     /// A message that waits to be sent, with its approximate size on the wire.
@@ -44,7 +36,6 @@ package final class PeerSender: Sendable {
 
     private struct State {
         var outboxes: [NodeID: Outbox] = [:]
-        var counts = SenderCounts()
     }
 
     private let state = Mutex(State())
@@ -58,8 +49,6 @@ package final class PeerSender: Sendable {
         self.deliver = deliver
     }
 
-    package var counts: SenderCounts { state.withLock { $0.counts } }
-
     /// Queues messages together, so that they share a call. Called on the step loop's thread.
     package func post(_ messages: [CoordinationMessage], to peer: NodeID) {
         let queued = messages.map { QueuedMessage(message: $0, byteCount: $0.approximateByteCount) }
@@ -72,7 +61,7 @@ package final class PeerSender: Sendable {
                     state.outboxes[peer, default: Outbox()].probes.append(item.message)
                 }
             }
-            state.counts.dropped += Self.shorten(&state.outboxes[peer, default: Outbox()])
+            Self.shorten(&state.outboxes[peer, default: Outbox()])
             let starts = state.outboxes[peer]?.isDelivering == false
             state.outboxes[peer]?.isDelivering = true
             return starts
@@ -80,8 +69,8 @@ package final class PeerSender: Sendable {
         if starts { Task { await run(peer) } }
     }
 
-    /// Drops the oldest until the limits are kept; the newest stays. Returns how many were dropped.
-    private static func shorten(_ outbox: inout Outbox) -> Int {
+    /// Drops the oldest until the limits are kept; the newest stays.
+    private static func shorten(_ outbox: inout Outbox) {
         var count = 0
         var byteCount = outbox.byteCount
         while outbox.queued.count - count > Limits.sendQueueMessageCount
@@ -92,7 +81,6 @@ package final class PeerSender: Sendable {
         }
         outbox.queued.removeFirst(count)
         outbox.byteCount = byteCount
-        return count
     }
 
     /// Repeats a delivery after each of a few pauses for as long as it is refused as busy.
@@ -108,15 +96,7 @@ package final class PeerSender: Sendable {
 
     private func run(_ peer: NodeID) async {
         while let batch = take(for: peer) {
-            let answer = await Self.retryWhileBusy { await deliver(batch, peer) }
-            state.withLock { state in
-                state.counts.deliveries += 1
-                if answer == .taken {
-                    state.counts.delivered += batch.count
-                } else {
-                    state.counts.dropped += batch.count
-                }
-            }
+            _ = await Self.retryWhileBusy { await deliver(batch, peer) }
         }
     }
 

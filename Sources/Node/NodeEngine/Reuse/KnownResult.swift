@@ -60,9 +60,7 @@ extension KnownResult {
             detail.line.hasFirstPage == detail.line.hasLastPage
         else { return nil }
         self.init(
-            job: job,
-            pages: detail.line.hasFirstPage
-                ? .pages(first: Int(detail.line.firstPage), last: Int(detail.line.lastPage)) : .all,
-            language: detail.line.language, recordDigest: nil, body: Array(detail.result))
+            job: job, pages: detail.line.pageRange, language: detail.line.language, recordDigest: nil,
+            body: Array(detail.result))
     }
 }

@@ -123,10 +123,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         let result = BlockingCall.wait(cancellation) {
             await clients.send(PeerMethod.WriteSpool.self, to: endpoint, member: node, silence: Self.silence) { send in
                 // The bytes are read once: what broke in the middle is offered to another node.
-                let isAgain = hasBegun.withLock { hasBegun in
-                    defer { hasBegun = true }
-                    return hasBegun
-                }
+                let isAgain = hasBegun.withLock { exchange(&$0, with: true) }
                 if isAgain { throw StreamAbandoned() }
                 try await send(first)
                 while true {

@@ -6,14 +6,13 @@ import GRPCCore
 import Membership
 import NodeCluster
 import NodeSupport
+import SystemSupport
 import Transport
 import Wire
 
 extension AdminService {
     private func requireCluster() throws -> Cluster {
-        guard let cluster = cluster.value else {
-            throw OperationError("the node is starting", kind: .unavailable, code: "starting")
-        }
+        guard let cluster = cluster.value else { throw OperationError.starting }
         return cluster
     }
 
@@ -67,7 +66,7 @@ extension AdminService {
         let present = members.filter { $0.status.isPresent }
         response.members = UInt64(present.count)
         var states: [String: (accepted: UInt64, used: UInt64)] = [:]
-        for (name, answer) in await ask(change, present, cluster) {
+        for (name, answer) in try await ask(change, present, cluster) {
             switch answer {
             case .failure(let failure): response.failures.append(Self.failure(name, failure.message))
             case .success(let ring):
@@ -96,7 +95,7 @@ extension AdminService {
         let absent = members.filter { $0.status == .dead }.map(\.facts.name)
         var list = Ocr_V1_KeyringRequest()
         list.list = true
-        let silent = await ask(list, members.filter { $0.status.isPresent }, cluster).compactMap { name, answer in
+        let silent = try await ask(list, members.filter { $0.status.isPresent }, cluster).compactMap { name, answer in
             if case .failure = answer { name } else { nil }
         }
         let missing = absent + silent
@@ -112,22 +111,16 @@ extension AdminService {
     /// Asks each member, this node included, in turn of their names.
     private func ask(
         _ request: Ocr_V1_KeyringRequest, _ members: [MemberView], _ cluster: Cluster
-    ) async -> [(String, Result<Ocr_V1_KeyringResponse, PeerFailure>)] {
-        await withTaskGroup(of: (String, Result<Ocr_V1_KeyringResponse, PeerFailure>).self) { group in
-            // This node last: while it still has its old connections, every other one hears of the change.
-            for member in members where !member.isSelf {
-                group.addTask {
-                    let answer = await cluster.clients.ask(
-                        PeerMethod.Keyring.self, request, at: member.facts.endpoint, member: member.identity.id,
-                        timeout: Self.keyringTimeout)
-                    return (member.facts.name, answer)
-                }
-            }
-            var answers: [(String, Result<Ocr_V1_KeyringResponse, PeerFailure>)] = []
-            for await answer in group { answers.append(answer) }
-            let own = await cluster.keys.answer(request)
-            return (answers + [(facts.name, .success(own))]).sorted { $0.0 < $1.0 }
+    ) async throws -> [(String, Result<Ocr_V1_KeyringResponse, PeerFailure>)] {
+        // This node last: while it still has its old connections, every other one hears of the change.
+        let answers = try await members.filter { !$0.isSelf }.concurrentMap(limit: .max) { member in
+            let answer = await cluster.clients.ask(
+                PeerMethod.Keyring.self, request, at: member.facts.endpoint, member: member.identity.id,
+                timeout: Self.keyringTimeout)
+            return (member.facts.name, answer)
         }
+        let own = await cluster.keys.answer(request)
+        return (answers + [(facts.name, .success(own))]).sorted { $0.0 < $1.0 }
     }
 
     private static func failure(_ node: String, _ reason: String) -> Ocr_V1_KeyFailure {

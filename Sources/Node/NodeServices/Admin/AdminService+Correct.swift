@@ -11,6 +11,7 @@ import NodeEngine
 import NodeSupport
 import PageFormats
 import Results
+import SwiftProtobuf
 import SystemSupport
 import Wire
 
@@ -56,9 +57,7 @@ extension AdminService {
         record.cohorts = CohortRange(packed: job.cohorts) ?? .any
         try await changes.admitAll([try Submission(offering: whole, to: record)])
         try await sinks.reopenAfterChange(batch.id)
-        var response = Ocr_V1_CountResponse()
-        response.count = UInt64(corrections.all.count)
-        return response
+        return Ocr_V1_CountResponse.with { $0.count = UInt64(corrections.all.count) }
     }
 
     /// Replaces the stubs of jobs by their whole results.

@@ -15,8 +15,7 @@ import Wire
 extension AdminService {
     /// The batch of a submission: its name, and the batch itself where it is there.
     func naming(_ header: Ocr_V1_SubmitHeader) async throws -> (name: String, existing: Batch?) {
-        let reader = own.reader
-        let all = try await own.reads.run { try reader.batches() }
+        let all = try await own.read { try $0.batches() }
         let live = all.filter { !$0.isRemoved }
         guard header.batch.isEmpty else {
             // Two ways to write "é" are one name; keys are made of its bytes.

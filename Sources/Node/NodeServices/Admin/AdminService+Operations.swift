@@ -38,9 +38,7 @@ extension AdminService {
         let scope = try await sinks.models.scope(of: batch?.id.name ?? "", batch, sink: batch?.sink)
         let (language, complaint) = try await admissions.read(
             language: request.language, models: batch?.profile.models ?? .fast, in: scope)
-        if let complaint {
-            throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
-        }
+        if let complaint { throw OperationError.missingLanguage(complaint) }
         if !AdaptedModel.all(in: language).isEmpty {
             guard let batch else {
                 throw OperationError.badUsage("specify the --batch that is to use an adapted model")

@@ -26,9 +26,7 @@ extension AdminService {
         if profile.quality == .auto { profile.autoModels = own.languages.lineModels() }
         let reading = try await admissions.read(
             language: language ?? facts.defaultLanguage(for: profile), models: profile.models)
-        if let complaint = reading.complaint {
-            throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
-        }
+        if let complaint = reading.complaint { throw OperationError.missingLanguage(complaint) }
         return (reading.specification, profile)
     }
 }

@@ -130,7 +130,7 @@ extension AdminService {
             if let complaint = try await admissions.complaint(
                 about: language, models: parameters.profile(of: batch).models)
             {
-                throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
+                throw OperationError.missingLanguage(complaint)
             }
         }
         try await sinks.catchUp(firsts)

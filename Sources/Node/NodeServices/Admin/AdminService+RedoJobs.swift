@@ -31,7 +31,7 @@ extension AdminService {
             if let complaint = try await admissions.complaint(
                 about: language, models: parameters.profile(of: first).models)
             {
-                throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
+                throw OperationError.missingLanguage(complaint)
             }
             var own: Ocr_V1_RedoRequest = request
             own.jobs = lines.map(\.job)

@@ -8,6 +8,7 @@ import GRPCCore
 import ImageSources
 import NodeEngine
 import NodeSupport
+import SwiftProtobuf
 import Synchronization
 import SystemSupport
 import Wire
@@ -23,9 +24,7 @@ extension AdminService {
             try await exchange(request, response, call)
             guard let intake = call.intake else { return }
             if let problem = try await intake.end(isComplete: call.isComplete) {
-                var progress = Ocr_V1_SubmitProgress()
-                progress.unfinished = problem
-                try await response.write(progress)
+                try await response.write(Ocr_V1_SubmitProgress.with { $0.unfinished = problem })
             }
             // Any node can continue a listing.
             call.running.withLock { $0 = nil }
@@ -166,8 +165,7 @@ extension AdminService {
 
     /// Another node may have made a batch of that name at the same time: one of the two stays.
     private func requireSameProfile(_ opened: Batch) async throws {
-        let reader = own.reader
-        let batches = try await own.reads.run { try reader.batches() }
+        let batches = try await own.read { try $0.batches() }
         guard let now = batches.first(where: { $0.id == opened.id }) else { return }
         if now.sink != opened.sink { throw sinks.sinkDiffers(now) }
         guard now.profile != opened.profile else { return }
@@ -202,9 +200,7 @@ extension AdminService {
         var languages: [String] = []
         for text in [wanted] + header.ruleLanguages {
             let reading = try await admissions.read(language: text, models: profile.models, in: scope)
-            if let complaint = reading.complaint {
-                throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
-            }
+            if let complaint = reading.complaint { throw OperationError.missingLanguage(complaint) }
             languages.append(reading.specification)
             scope.declared += AdaptedModel.all(in: reading.specification)
         }

@@ -41,8 +41,7 @@ struct ClusterChanges: Sendable {
 
     /// Returns when all are jobs.
     func admitAll(_ entries: [Submission]) async throws {
-        for start in stride(from: 0, to: entries.count, by: Limits.submissionChunkCount) {
-            let chunk = Array(entries.dropFirst(start).prefix(Limits.submissionChunkCount))
+        for chunk in entries.chunked(by: Limits.submissionChunkCount) {
             var tryCount = 0
             while true {
                 let admission = try await admission(of: chunk)
@@ -62,14 +61,12 @@ struct ClusterChanges: Sendable {
 
     /// What a batch must contain, as far as this node knows.
     func inventory(of batch: BatchID) async throws -> ClusterModel.Inventory {
-        let reader = own.reader
-        return try await own.reads.run { try reader.inventory(of: batch) }
+        try await own.read { try $0.inventory(of: batch) }
     }
 
     /// The records of a batch's requests, as far as this node knows.
     func submissions(of batch: BatchID) async throws -> [UInt64: SubmissionRecord] {
-        let (reader, layout) = (own.reader, own.facts.layout)
-        return try await own.reads.run { try reader.submissions(of: batch, layout: layout) }
+        try await own.read { try $0.submissions(of: batch, layout: own.facts.layout) }
     }
 
     /// Merges an update into a batch's inventory. Returns when the live nodes have it.

@@ -33,9 +33,7 @@ extension NodeAnswers {
         guard limit.limit > 0, limit.limit <= 100 else {
             throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
         }
-        let batch =
-            request.hasBatch
-            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let batch = request.hasBatch ? try await batchID(of: request) : nil
         let (confidence, reader) = (indexes.confidence, reader)
         while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpTimeout) }) {}
         let batches: [Batch] = try await self.batches(named: nil)
@@ -66,9 +64,7 @@ extension NodeAnswers {
     /// How many done jobs of the named shards there are by their confidence. Newer results than the index may be left out.
     func distributionHere(_ request: Ocr_V1_PeerListRequest) async throws -> Ocr_V1_JobLine {
         let shards = try shards(request.shards)
-        let batch =
-            request.hasBatch
-            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let batch = request.hasBatch ? try await batchID(of: request) : nil
         let confidence = indexes.confidence
         var line = Ocr_V1_JobLine()
         line.distribution = try await ratings.run {
@@ -89,7 +85,7 @@ extension NodeAnswers {
         guard let worst = selected.map({ result.pages[$0].reviewConfidence ?? 0 }).min() else { return nil }
         var line = line(entry.record)
         line.confidence = worst
-        let first = if case .pages(let first, _) = entry.record.specification.pages { first } else { 1 }
+        let first: Int = entry.record.specification.pages.firstPage
         line.reviewed = selected.map { index in
             let estimate: ErrorEstimate? = result.pages[index].estimate
             var page = Ocr_V1_ReviewedPageMessage()

@@ -4,6 +4,7 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Ledger
+import SwiftProtobuf
 import SystemSupport
 import Transport
 import Wire
@@ -19,10 +20,9 @@ extension NodeAnswers {
     ) async throws {
         let shards = try shards(request.shards)
         let wanted = Set(try request.outcomes.map { try Self.outcome(named: $0) })
-        let batch = try await batchID(request.batch, request.hasGeneration ? request.generation : nil)
+        let batch = try await batchID(of: request)
         let after = request.hasAfter ? try Self.position(request.after) : nil
         let below = request.hasBelowConfidence ? request.threshold : nil
-        let reader = reader
         var rows: UInt64 = 0
         var message = Ocr_V1_ExportMessage()
         var byteCount = 0
@@ -43,9 +43,7 @@ extension NodeAnswers {
                     pages += 1
                     // Where few jobs are wanted, the other node is told now and then that there is somebody.
                     if pages % Self.quietPageCount == 0 {
-                        var sign = Ocr_V1_ExportMessage()
-                        sign.header = .init()
-                        try await write(sign)
+                        try await write(Ocr_V1_ExportMessage.with { $0.header = .init() })
                     }
                 }
                 for entry in page where wanted.isEmpty || wanted.contains(entry.record.outcome) {
@@ -83,9 +81,7 @@ extension NodeAnswers {
             }
             if !message.rows.isEmpty { try await write(message) }
         }
-        var summary = Ocr_V1_ExportMessage()
-        summary.summary.rows = rows
-        try await write(summary)
+        try await write(Ocr_V1_ExportMessage.with { $0.summary.rows = rows })
     }
 
     /// Decodes the position after which an export resumes. Throws a usage error if it is invalid.
@@ -99,19 +95,7 @@ extension NodeAnswers {
     }
 
     func row(_ record: Record, _ result: StoredResult?) -> Ocr_V1_ExportRow {
-        var row = Ocr_V1_ExportRow()
-        row.job = record.key.description
-        row.source = Data(record.specification.source.bytes)
-        row.batch = record.specification.batch.name
-        if case .pages(let first, let last) = record.specification.pages {
-            row.firstPage = UInt32(first)
-            row.lastPage = UInt32(last)
-        }
-        row.outcome = record.outcome.name
-        row.language = record.specification.language
-        (row.attempts, row.epoch) = (record.attempts, record.epoch)
-        if let fingerprint = record.specification.fingerprint { row.version = fingerprint.version }
-        if let reason = record.reason { row.failure = Self.message(reason) }
+        var row = Ocr_V1_ExportRow(Self.line(record))
         if let result {
             row.result = Data(result.body)
             if let name = recogniser(of: result) { row.node = name }

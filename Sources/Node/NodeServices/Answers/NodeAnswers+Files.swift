@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Ledger
+import SwiftProtobuf
 import SystemSupport
 import Wire
 
@@ -12,14 +13,10 @@ extension NodeAnswers {
     ) async throws {
         let shards = try shards(request.shards)
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
-        let batch =
-            request.hasBatch
-            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let batch = request.hasBatch ? try await batchID(of: request) : nil
         let (filter, reader) = (FileFilter(request.files), reader)
         if filter.order == .natural {
-            var confirmation = Ocr_V1_JobLine()
-            confirmation.sortsNaturally = true
-            try await write(confirmation)
+            try await write(Ocr_V1_JobLine.with { $0.sortsNaturally = true })
         }
         var first = FirstFiles(limit: filter.limit, order: filter.order)
         var next: Int64? = 0
@@ -47,7 +44,6 @@ extension NodeAnswers {
     private func lineWithPages(_ record: Record) async throws -> Ocr_V1_JobLine {
         var line = Self.line(record)
         guard record.outcome == .done else { return line }
-        let reader = reader
         let result: JobResult? = try await reads.run {
             try reader.record(record.key)?.result.flatMap { try? ResultCodec.decode($0.body, withOutputs: false) }
         }

@@ -23,9 +23,7 @@ extension NodeAnswers {
         let shards = try shards(request.shards)
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
         let wanted: [BatchID] =
-            request.hasBatch
-            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
-            : try await batches(named: nil).map(\.id)
+            request.hasBatch ? [try await batchID(of: request)] : try await batches(named: nil).map(\.id)
         if let form = JobFormatter.Form(request.form) {
             return try await listFormattedJobs(wanted, outcome, shards, request, form, write)
         }
@@ -34,7 +32,6 @@ extension NodeAnswers {
         for batch in wanted {
             var after: Int64 = 0
             while true {
-                let reader = reader
                 let start = after
                 let page = try await reads.run {
                     try reader.records(
@@ -65,9 +62,8 @@ extension NodeAnswers {
         let shards = try shards(request.shards)
         let wanted: [BatchID] =
             request.hasBatch
-            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
+            ? [try await batchID(of: request)]
             : try await batches(named: nil).filter { $0.improves == nil }.map(\.id)
-        let reader = reader
         var sent: UInt64 = 0
         for batch in wanted {
             for position in try await reads.run({ try reader.damagedPositions(batch: batch, shards: shards) }) {
@@ -91,7 +87,6 @@ extension NodeAnswers {
         let keys = [UInt8](request.running)
         let running = stride(from: 0, to: keys.count, by: 16).compactMap { Bits128(bytes: keys[$0...].prefix(16)) }
         let formatter = JobFormatter(form, running: Set(running.map(JobKey.init)))
-        let reader = reader
         @Sendable func page(
             of batch: BatchID, after sequence: Int64, _ count: Int
         ) async throws -> [(sequence: Int64, record: Record)] {

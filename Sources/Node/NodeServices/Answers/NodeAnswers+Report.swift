@@ -22,7 +22,6 @@ extension NodeAnswers {
     /// ended,
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
-        let reader = reader
         let (held, undelivered, damaged) = try await reads.run {
             let held = try reader.accounts(shards: shards)
             // Read second, so that a job that ends in between counts as pending or undelivered, never as neither.
@@ -31,9 +30,7 @@ extension NodeAnswers {
         let totals = held.totals
         // After them, too: it knows of every job that is done there.
         let rated = await pages(shards)
-        guard let snapshot = loop.snapshot else {
-            throw OperationError("the node is starting", kind: .unavailable, code: "starting")
-        }
+        guard let snapshot = loop.snapshot else { throw OperationError.starting }
         // A copy for a node that is dead waits for it, or for its successor: nobody waits for that.
         let alive = snapshot.placement.alive
         let stuck = snapshot.outboxCount > 0 ? try await reads.run { try reader.owed(beside: alive) } : [:]
@@ -101,9 +98,7 @@ extension NodeAnswers {
 
     /// This node's own metrics, as its core has them at hand. `pending` is that of a node that is not alone.
     package func ownStatus() async throws -> NodeStatus {
-        guard let snapshot = loop.snapshot else {
-            throw OperationError("the node is starting", kind: .unavailable, code: "starting")
-        }
+        guard let snapshot = loop.snapshot else { throw OperationError.starting }
         var node = await nodeStatus(snapshot)
         await addTransport(to: &node)
         return NodeStatus(node)
@@ -228,7 +223,7 @@ extension NodeAnswers {
         guard let cluster = cluster.value else { return }
         if let (counters, datagrams) = await cluster.loop.inspect({ core, counts in (core.counters, counts) }) {
             node.suspicionsRefuted = UInt64(counters.suspicionsRefuted)
-            let drops = datagrams.dropped.entries.filter { $0.count > 0 }.map { ($0.reason.rawValue, $0.count) }
+            let drops = datagrams.entries.filter { $0.count > 0 }.map { ($0.reason.rawValue, $0.count) }
             node.droppedDatagrams = Dictionary(uniqueKeysWithValues: drops)
         }
         node.refusedConnections = cluster.refusedConnections.filter { $0.value > 0 }

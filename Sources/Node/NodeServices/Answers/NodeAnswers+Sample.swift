@@ -23,10 +23,7 @@ extension NodeAnswers {
             }
             after = SampleRank(JobKey(bits))
         }
-        let batches =
-            request.hasBatch
-            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
-            : try await batches(named: nil).map(\.id)
+        let batches = request.hasBatch ? [try await batchID(of: request)] : try await batches(named: nil).map(\.id)
         let (reader, start) = (reader, after)
         // Reading all records takes a while: on a queue of its own, so that `status` does not wait for it.
         return try await BlockingQueue("ledger-sample").run {

@@ -5,6 +5,7 @@ import FoundationEssentials
 import Ledger
 import NodeEngine
 import SearchWords
+import SwiftProtobuf
 import SystemSupport
 import Wire
 
@@ -25,9 +26,7 @@ extension NodeAnswers {
         _ request: Ocr_V1_PeerSearchRequest, _ write: @Sendable (Ocr_V1_SearchHit) async throws -> Void
     ) async throws {
         let shards = try shards(request.shards)
-        let batch =
-            request.hasBatch
-            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let batch = request.hasBatch ? try await batchID(of: request) : nil
         if !request.forSuggestions { try await completeIndex(write) }
         // The asking node wants one more than it shows, to learn whether there are more.
         let limit = request.limit == 0 ? Self.searchHitCount : min(Int(request.limit), Self.searchHitCeiling + 1)
@@ -69,9 +68,7 @@ extension NodeAnswers {
             if missing == 0 { return }
             guard .now - told >= Self.progressInterval else { continue }
             told = .now
-            var progress = Ocr_V1_SearchHit()
-            progress.indexing = UInt64(missing)
-            try await write(progress)
+            try await write(Ocr_V1_SearchHit.with { $0.indexing = UInt64(missing) })
         }
     }
 }

@@ -107,13 +107,17 @@ extension NodeAnswers {
     /// The batches that a request means: the named one, or all that are not removed.
     package func batches(named name: String?) async throws -> [Batch] {
         if let name { return [try await batch(named: name)] }
-        let reader = reader
         return try await reads.run { try reader.batches() }.filter { !$0.isRemoved }
     }
 
     /// The batches that recognise jobs of these again.
     func secondPasses(of batches: [BatchID]) async throws -> [Batch] {
         try await self.batches(named: nil).filter { $0.improves.map(batches.contains) ?? false }
+    }
+
+    /// Reads the ledger off the cooperative pool.
+    func read<Value: Sendable>(_ body: @escaping @Sendable (LedgerReader) throws -> Value) async throws -> Value {
+        try await reads.run { try body(reader) }
     }
 
     static func outcome(named name: String) throws -> Outcome {
@@ -133,9 +137,9 @@ extension NodeAnswers {
     }
 
     /// The batch of another node's question; one that is not known here yet has no jobs here either.
-    func batchID(_ name: String, _ generation: UInt32?) async throws -> BatchID {
-        if let generation { return BatchID(name: name, generation: generation) }
-        return try await batch(named: name).id
+    func batchID(of request: some BatchRequest) async throws -> BatchID {
+        if request.hasGeneration { return BatchID(name: request.batch, generation: request.generation) }
+        return try await batch(named: request.batch).id
     }
 
     /// The label of a node, as far as this one knows it.
@@ -150,7 +154,6 @@ extension NodeAnswers {
 
     /// Everything that this machine holds.
     func ownRecords() async throws -> OutcomeCounts {
-        let reader = reader
         let totals = try await reads.run { try reader.totals() }
         var counts = OutcomeCounts()
         for entry in totals.batches where !entry.batch.isRemoved { counts += entry.counts }
@@ -162,5 +165,26 @@ extension NodeAnswers {
         (loop.snapshot?.watches ?? []).reduce(into: [:]) { counts, watch in
             if watch.isRunning { counts[watch.batch, default: 0] += 1 }
         }
+    }
+}
+
+/// A peer's request that can name a batch.
+protocol BatchRequest {
+    var batch: String { get }
+    var generation: UInt32 { get }
+    var hasGeneration: Bool { get }
+}
+
+extension Ocr_V1_PeerListRequest: BatchRequest {}
+extension Ocr_V1_PeerExportRequest: BatchRequest {}
+extension Ocr_V1_PeerSampleRequest: BatchRequest {}
+extension Ocr_V1_PeerSearchRequest: BatchRequest {}
+
+extension OperationError {
+    static let starting: OperationError = OperationError("the node is starting", kind: .unavailable, code: "starting")
+
+    /// The refusal for a complaint of a `LanguageCatalogue`.
+    static func missingLanguage(_ complaint: (message: String, hint: String)) -> OperationError {
+        .refused("language-not-installed", complaint.message, hint: complaint.hint)
     }
 }

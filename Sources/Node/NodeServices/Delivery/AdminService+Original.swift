@@ -5,6 +5,7 @@ import FoundationEssentials
 import GRPCCore
 import ImageSources
 import NodeEngine
+import SwiftProtobuf
 import SystemSupport
 import Wire
 
@@ -42,9 +43,7 @@ extension AdminService {
             defer { withExtendedLifetime(source) {} }
             let served = ServedSource(source.file, of: job.source)
             while let bytes = try await queue.run({ served.next() }).get() {
-                var piece = Ocr_V1_OriginalPiece()
-                piece.data = Data(bytes)
-                try await response.write(piece)
+                try await response.write(Ocr_V1_OriginalPiece.with { $0.data = Data(bytes) })
             }
         } catch let failure as Failure {
             throw OperationError(failure)

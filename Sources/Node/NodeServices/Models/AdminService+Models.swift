@@ -2,6 +2,7 @@
 
 import ClusterModel
 import GRPCCore
+import SwiftProtobuf
 import Wire
 
 extension AdminService {
@@ -12,9 +13,7 @@ extension AdminService {
         for try await chunk in request { try receiver.add(chunk) }
         let file = try receiver.finish()
         try await sinks.models.accept(file)
-        var response = Ocr_V1_ModelResponse()
-        response.model = file.model.description
-        return response
+        return Ocr_V1_ModelResponse.with { $0.model = file.model.description }
     }
 
     package func getModel(

@@ -9,6 +9,7 @@ import Ledger
 import NodeEngine
 import NodeSupport
 import Results
+import SwiftProtobuf
 import SystemSupport
 import Transport
 import Wire
@@ -81,9 +82,7 @@ extension ClusterQuestions {
         let pacer = LocalServer.makePacer()
         var held: [Ocr_V1_ExportRow] = []
         func send(_ row: Ocr_V1_ExportRow) async throws {
-            var message = Ocr_V1_ExportMessage()
-            message.row = row
-            try await response.write(message)
+            try await response.write(Ocr_V1_ExportMessage.with { $0.row = row })
             try await pacer.pass(weight: row.weight)
             summary.summary.rows += 1
         }

@@ -128,12 +128,8 @@ extension ClusterQuestions {
                 firsts[key] = [JobKeys.key(batch: batch.id, source: source, pages: .all), key]
             }
         }
-        let keys = Array(Set(firsts.values.joined()))
-        var parts: [JobKey: FilePart] = [:]
-        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
-            let found = try await details(of: Array(keys[start...].prefix(Limits.lookupCount))).found
-            parts.merge(found.mapValues(\.line.part)) { first, _ in first }
-        }
+        let parts: [JobKey: FilePart] = try await details(of: Array(Set(firsts.values.joined()))).found.mapValues(
+            \.line.part)
         let superseded = Set(
             firsts.filter { _, pair in
                 let known: [FilePart] = pair.compactMap { parts[$0] }

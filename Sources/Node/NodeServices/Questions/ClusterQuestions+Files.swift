@@ -3,6 +3,7 @@
 
 import ClusterModel
 import FoundationEssentials
+import SwiftProtobuf
 import Synchronization
 import Wire
 
@@ -56,9 +57,7 @@ extension ClusterQuestions {
             try await send(line)
         }
         if found.count > limit, let last = positions.last {
-            var line = Ocr_V1_JobLine()
-            line.nextFiles = Data(mark + last)
-            try await send(line)
+            try await send(Ocr_V1_JobLine.with { $0.nextFiles = Data(mark + last) })
         }
         try survey.requireComplete(batch, "files may be missing from the list")
     }

@@ -9,7 +9,9 @@ import Ledger
 import NodeEngine
 import NodeSupport
 import Reports
+import SwiftProtobuf
 import Synchronization
+import SystemSupport
 import Transport
 import Wire
 
@@ -240,9 +242,7 @@ extension ClusterQuestions {
                 request.hasSource ? SourceReference(bytes: Array(request.source)).withoutSecrets.text : request.job
             throw OperationError.notFound("there is no job \(wanted)", hint: "see `node jobs`")
         }
-        var response = Ocr_V1_ShowResponse()
-        response.jobs = jobs
-        return response
+        return Ocr_V1_ShowResponse.with { $0.jobs = jobs }
     }
 
     /// Asks every node for its copy of each job.
@@ -251,14 +251,9 @@ extension ClusterQuestions {
         var copies: [(node: RemoteNode?, details: [Ocr_V1_JobDetail])] = [
             (nil, try await own.lookupHere(keys, withResult: false))
         ]
-        copies += await withTaskGroup(of: (RemoteNode, [Ocr_V1_JobDetail]).self) { group in
-            for other in others {
-                // One that does not answer is not named among the copies: what it has is not known.
-                group.addTask { (other, (try? await other.lookup(keys, withResult: false)) ?? []) }
-            }
-            var answers: [(RemoteNode?, [Ocr_V1_JobDetail])] = []
-            for await (node, details) in group { answers.append((node, details)) }
-            return answers
+        // One that does not answer is not named among the copies: what it has is not known.
+        copies += try await others.concurrentMap(limit: .max) { other in
+            (node: Optional(other), details: (try? await other.lookup(keys, withResult: false)) ?? [])
         }
         let survey = try await survey()
         var shown: [Ocr_V1_JobDetail] = []
@@ -308,12 +303,10 @@ extension ClusterQuestions {
         for index in details.indices where details[index].hasResultDigest {
             let line = details[index].line
             guard let batch = try? await own.batch(named: line.batch) else { continue }
-            let pages: PageRange =
-                line.hasFirstPage ? .pages(first: Int(line.firstPage), last: Int(line.lastPage)) : .all
             var passes: [JobKey: String] = [:]
             for pass in try await own.secondPasses(of: [batch.id]) {
                 let source = SourceReference(bytes: Array(line.source))
-                for pages in PageSplit.secondPasses(of: pages) {
+                for pages in PageSplit.secondPasses(of: line.pageRange) {
                     passes[JobKeys.key(batch: pass.id, source: source, pages: pages)] = pass.id.name
                 }
             }

@@ -6,6 +6,7 @@ import FoundationEssentials
 import GRPCCore
 import Ledger
 import SearchWords
+import SwiftProtobuf
 import Synchronization
 import Wire
 
@@ -23,9 +24,7 @@ extension ClusterQuestions {
         let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
         let survey = try await survey()
         func tell(_ missing: UInt64) async throws {
-            var progress = Ocr_V1_SearchHit()
-            progress.indexing = missing
-            try await response.write(progress)
+            try await response.write(Ocr_V1_SearchHit.with { $0.indexing = missing })
         }
         let merge = try await SearchMerge(
             request.query, nameVariants: request.names ? request.variants : nil, limit: request.limit,
@@ -51,11 +50,8 @@ extension ClusterQuestions {
     /// Leaves out the pages of a file's earlier version, and the results in a sink whose jobs have run again since.
     private func currentHits(_ hits: [PageHit]) async throws -> [PageHit] {
         let keys = Array(Set(hits.filter { $0.origin.delivered != nil }.compactMap { Bits128(hex: $0.origin.key) }))
-        var jobs: [String: Ocr_V1_JobDetail] = [:]
-        for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
-            let found = try await details(of: keys[start...].prefix(Limits.lookupCount).map(JobKey.init)).found
-            for (key, job) in found { jobs[key.description] = job }
-        }
+        let found: [JobKey: Ocr_V1_JobDetail] = try await details(of: keys.map(JobKey.init)).found
+        let jobs = Dictionary(uniqueKeysWithValues: found.map { ($0.key.description, $0.value) })
         return try await current(
             hits.filter { hit in
                 guard let line = hit.origin.delivered, let job = jobs[hit.origin.key] else { return true }

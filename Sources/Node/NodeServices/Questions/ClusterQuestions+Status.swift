@@ -179,12 +179,11 @@ extension ClusterQuestions {
             detail.watches = UInt64(watches[batch.id] ?? 0)
             return detail
         }
-        for batch in try await own.reads.run({ [reader = own.reader] in try reader.batches() }) {
+        for batch in try await own.read({ try $0.batches() }) {
             for creation in batch.allCreations where creation.removal != nil {
                 var removed = Ocr_V1_RemovedBatch()
-                (removed.name, removed.createdSeconds) = (
-                    batch.id.name, batch.isRemoved ? batch.createdSeconds : creation.seconds
-                )
+                removed.name = batch.id.name
+                removed.createdSeconds = batch.isRemoved ? batch.createdSeconds : creation.seconds
                 response.removed.append(removed)
             }
         }

@@ -8,6 +8,7 @@ import GRPCCore
 import Ledger
 import Membership
 import NodeSupport
+import SwiftProtobuf
 import Wire
 
 extension ClusterQuestions {
@@ -27,9 +28,7 @@ extension ClusterQuestions {
         message.header.nodes = verifiers.map { Ocr_V1_VerifyingNode($0) }
         try await write(message)
         let summary = try await run.run(wanted) { job in
-            var message = Ocr_V1_VerifyMessage()
-            message.job = job
-            try await write(message)
+            try await write(Ocr_V1_VerifyMessage.with { $0.job = job })
         }
         message.summary = summary
         try await write(message)

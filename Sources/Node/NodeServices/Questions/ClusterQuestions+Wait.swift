@@ -8,6 +8,7 @@ import Membership
 import NodeEngine
 import NodeSupport
 import Reports
+import SwiftProtobuf
 import Wire
 
 extension ClusterQuestions {
@@ -83,9 +84,7 @@ extension ClusterQuestions {
                 let files: BatchVerdict = try await self.verdict(onFilesOf: name, after: WaitProgress(progress))
                 // A job that `retry` has restarted meanwhile is in no list of damaged jobs.
                 guard try await haveSameCounts(batches, as: survey) else { continue }
-                var closing = Ocr_V1_WaitProgress()
-                closing.files = files.message
-                try await response.write(closing)
+                try await response.write(Ocr_V1_WaitProgress.with { $0.files = files.message })
             }
             if hasEnded { return }
             // A check costs requests to the store, so it is repeated less often than a survey.

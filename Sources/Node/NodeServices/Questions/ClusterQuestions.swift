@@ -117,8 +117,7 @@ extension ClusterQuestions {
     func known(_ keys: [JobKey]) async throws -> (found: Set<JobKey>, missing: ShardSet) {
         let (details, ownKeys, missing) = await askPeers(for: keys, withResult: false)
         var found: Set<JobKey> = Set(details.compactMap(\.key))
-        let ledger: LedgerReader = own.reader
-        for wanted in ownKeys { found.formUnion(try await own.reads.run { try ledger.known(wanted) }) }
+        for wanted in ownKeys { found.formUnion(try await own.read { try $0.known(wanted) }) }
         return (found, missing)
     }
 
@@ -144,9 +143,7 @@ extension ClusterQuestions {
         }
         var (details, ownKeys): ([Ocr_V1_JobDetail], [[JobKey]]) = ([], [])
         let requests: [(NodeID, [JobKey])] = byNode.sorted { $0.key < $1.key }.flatMap { id, own in
-            stride(from: 0, to: own.count, by: Limits.lookupCount).map {
-                (id, Array(own[$0...].prefix(Limits.lookupCount)))
-            }
+            own.chunked(by: Limits.lookupCount).map { (id, $0) }
         }
         for (id, wanted) in requests {
             if id == facts.id {

@@ -18,9 +18,6 @@ extension ClusterSurvey {
     fileprivate static let ownBatch: Finding = .proved(
         "this node has not joined a cluster, and was given the batch itself")
 
-    /// Whether the counts of all batches together cover everything that was submitted.
-    var isComplete: Bool { Completeness(accounting(of: Array(evidence.keys), isAll: true)) == .complete }
-
     /// Whether some node has answered for every shard. The answer may still lack jobs that are lost.
     var coversAllShards: Bool { choice.unknown.isEmpty }
 
@@ -149,10 +146,9 @@ extension ClusterQuestions {
         let audit = ClusterAudit(
             choice: survey.choice, requester: facts.id, reports: accounts,
             isAnybodySilent: present.contains { survey.nodes[$0.identity.id] == nil }, earlier: earlier)
-        let reader = own.reader
-        let known = try await own.reads.run { try reader.batches() }
+        let known = try await own.read { try $0.batches() }
         let removed = Set(known.filter(\.isRemoved).map(\.id))
-        survey.submissions = currentSubmissions(reader.accountedSubmissions(), survey)
+        survey.submissions = currentSubmissions(own.reader.accountedSubmissions(), survey)
         for batch in audit.batches.union(known.map(\.id)).subtracting(removed) {
             let evidence = audit.evidence(
                 of: batch, isIdle: survey.counts[batch]?.pending ?? 0 == 0,

@@ -207,9 +207,7 @@ extension ClusterQuestions {
     ///
     /// - Returns: also each node's report on the shards that were finally chosen for it.
     package func count() async throws -> (survey: ClusterSurvey, reports: [NodeID: Ocr_V1_ReportResponse]) {
-        guard let placement = loop.snapshot?.placement else {
-            throw OperationError("the node is starting", kind: .unavailable, code: "starting")
-        }
+        guard let placement = loop.snapshot?.placement else { throw OperationError.starting }
         let guess = ShardChoice(guessing: placement)
         let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let present = members.filter { $0.status.isPresent && !$0.isSelf }

@@ -102,9 +102,8 @@ extension BatchSinks {
         let earlier: SinkIndex = try await indexes.contents(of: storage, isFresh: true).index
         try await records(of: batch, outcomes: [.done]) { records in
             let absent: [Record] = try await lost(records, earlier)
-            for start in stride(from: 0, to: absent.count, by: Self.resultChunkCount) {
+            for chunk in absent.chunked(by: Self.resultChunkCount) {
                 guard suspects.count < SinkDifferences.lostLimit else { return }
-                let chunk: ArraySlice<Record> = absent[start...].prefix(Self.resultChunkCount)
                 // A ledger has searched the results that are still whole.
                 let stubs: [String] = try await questions.answered(chunk.map(\.key), withResult: true).filter {
                     try $0.hasResult && !ResultCodec.decode(Array($0.result), withOutputs: false).isWhole

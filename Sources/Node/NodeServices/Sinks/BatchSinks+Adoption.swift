@@ -77,8 +77,7 @@ extension BatchSinks {
         let readable = jobs.filter { mayRead($0.language, reader) }
         guard !readable.isEmpty else { return }
         let name = Batch.readerPass(of: batch.id.name, reader: reader)
-        let ledger = own.reader
-        let passes = try await own.reads.run { try ledger.batches() }
+        let passes = try await own.read { try $0.batches() }
             .filter { $0.improves == batch.id && $0.id.name == name }
         // Whoever removed the second pass wants no more of it.
         guard passes.isEmpty || passes.contains(where: { !$0.isRemoved }) else { return }

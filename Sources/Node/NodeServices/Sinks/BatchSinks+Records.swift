@@ -140,12 +140,7 @@ extension BatchSinks {
     {
         let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
         var named: [JobKey: Ocr_V1_JobDetail] = [:]
-        if case .jobs(let keys) = selection, !batches.isEmpty {
-            for start in stride(from: 0, to: keys.count, by: Limits.lookupCount) {
-                let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookupCount))).found
-                named.merge(found) { first, _ in first }
-            }
-        }
+        if case .jobs(let keys) = selection, !batches.isEmpty { named = try await questions.details(of: keys).found }
         var warnings: [String] = []
         for batch in batches {
             guard let sink = batch.sink else { continue }
@@ -168,9 +163,7 @@ extension BatchSinks {
                 case .jobs:
                     let records: [Record] = named.compactMap { Record(command: $1, key: $0, in: batch.id) }
                     if records.isEmpty { continue }
-                    for start in stride(from: 0, to: records.count, by: Self.commandChunkCount) {
-                        try await append(Array(records[start...].prefix(Self.commandChunkCount)))
-                    }
+                    for chunk in records.chunked(by: Self.commandChunkCount) { try await append(chunk) }
                 }
                 // The restarted jobs may all have ended by now.
                 if !isReopened, try await needsReopening(batch, mayHaveRestarted: hasRestarted) {

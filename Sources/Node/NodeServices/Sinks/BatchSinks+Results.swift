@@ -152,11 +152,9 @@ extension BatchSinks {
     @discardableResult
     func remakePDFs(_ keys: [JobKey], of batch: Batch, where isWanted: (FilePart) -> Bool) async throws -> Int {
         var count: Int = 0
-        for start in stride(from: 0, to: keys.count, by: Self.resultChunkCount) {
-            let jobs = try await questions.details(
-                of: Array(keys[start...].prefix(Self.resultChunkCount)), withResult: true
-            )
-            .found.filter { isWanted($0.value.line.part) }.map { $0 }
+        for chunk in keys.chunked(by: Self.resultChunkCount) {
+            let jobs = try await questions.details(of: chunk, withResult: true)
+                .found.filter { isWanted($0.value.line.part) }.map { $0 }
             let results: [JobResult] = try await wholeResults(of: jobs.map(\.value), in: batch)
             try await changes.admitAll(
                 try zip(jobs, results).map { job, result in

@@ -69,8 +69,7 @@ package struct BatchSinks: ClusterUser {
 
     /// What this node knows of a batch; nil if it has been removed. Throws if the node has never heard of it.
     func state(of id: BatchID) async throws -> SinkBatchState? {
-        let reader: LedgerReader = own.reader
-        let (all, inventory) = try await own.reads.run { (try reader.batches(), try reader.inventory(of: id)) }
+        let (all, inventory) = try await own.read { (try $0.batches(), try $0.inventory(of: id)) }
         guard let batch = all.first(where: { $0.id == id }) else {
             throw OperationError("node \(facts.name) does not know batch \(id.name) yet", kind: .incomplete)
         }
@@ -91,8 +90,7 @@ package struct BatchSinks: ClusterUser {
         guard let sink = draft.sink, BatchName.complaint(about: draft.name) == nil else { return }
         try await using(sink) { root in
             guard let existing else {
-                let reader: LedgerReader = own.reader
-                let removed = try await own.reads.run { try reader.batches() }.removed(named: draft.name, sink: sink)
+                let removed = try await own.read { try $0.batches() }.removed(named: draft.name, sink: sink)
                 try await refuseScansInOutputFolder(of: draft)
                 return try await SinkShell.run(self, BatchID(name: draft.name), in: sink) {
                     $0.begin(draft, removed: removed, isDryRun: isDryRun)

@@ -205,8 +205,8 @@ struct SinkShell: ClusterUser {
                         != nil
             }
         }
-        for start in stride(from: 0, to: returned.count, by: Self.displacedCount) {
-            try await sinks.redeliver(Array(returned[start...].prefix(Self.displacedCount)), of: try await batch())
+        for chunk in returned.chunked(by: Self.displacedCount) {
+            try await sinks.redeliver(chunk, of: try await batch())
         }
         return returned.count
     }

@@ -233,10 +233,7 @@ package final class SinkWriter: Sendable {
 
     /// Tells the core that the sink has these, with their lines in one segment.
     func tell(_ stamps: [RecordStamp], segment: String?) async throws {
-        var rest = stamps[...]
-        while !rest.isEmpty {
-            let chunk = Array(rest.prefix(Self.toldCount))
-            rest = rest.dropFirst(Self.toldCount)
+        for chunk in stamps.chunked(by: Self.toldCount) {
             do {
                 _ = try await loop.ask { .delivered($0, chunk, segment: segment) }
             } catch {

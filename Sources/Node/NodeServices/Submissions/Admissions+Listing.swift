@@ -26,10 +26,7 @@ final class ListingFollower: Sendable {
 
     /// Removes and returns the names that have gathered.
     func take() -> [Ocr_V1_SubmitRejection] {
-        names.withLock { names in
-            defer { names = [] }
-            return names
-        }
+        names.withLock { exchange(&$0, with: []) }
     }
 }
 

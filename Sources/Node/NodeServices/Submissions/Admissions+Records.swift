@@ -81,10 +81,8 @@ extension Admissions {
         do {
             try await sinks.restoreRejections(labelled: label, in: batch)
             var isComplete: Bool = try await questions.list(Outcome.failed.name, of: batch, take)
-            let keys = stale.withLock { $0 }
-            for start in stride(from: 0, to: keys.count, by: Limits.operationJobCount) {
-                let operation = ClusterModel.Operation(
-                    kind: .cancel, selection: .jobs(Array(keys[start...].prefix(Limits.operationJobCount))))
+            for keys in stale.withLock({ $0 }).chunked(by: Limits.operationJobCount) {
+                let operation = ClusterModel.Operation(kind: .cancel, selection: .jobs(keys))
                 guard case .changed(_, _, let missing) = try await changes.reply({ .operate($0, operation) }) else {
                     return false
                 }

@@ -68,8 +68,7 @@ extension ClusterQuestions {
     func repairStatus(
         of batch: BatchID, waivers: ClusterModel.Inventory, isOpen: Bool
     ) async throws -> RepairStatus {
-        let reader = own.reader
-        let inventory = try await own.reads.run { try reader.inventory(of: batch) }
+        let inventory = try await own.read { try $0.inventory(of: batch) }
         let record = inventory.submissions[BatchRepair.id]
         var status = RepairStatus(stage: isOpen ? .running : BatchRepair(record: record, waivers: waivers))
         if let record, status.stage != .due { status.cursor = record.position.repair }

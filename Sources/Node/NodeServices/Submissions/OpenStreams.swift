@@ -2,6 +2,7 @@
 //
 // They are reported, not recorded: nothing of them has been acknowledged, so they end with their request or their node.
 
+import SwiftProtobuf
 import Synchronization
 import Wire
 
@@ -41,9 +42,7 @@ package final class OpenStreams: Sendable {
     /// One message for each batch.
     var progress: [Ocr_V1_WatchProgress] {
         batches.map { batch in
-            var message = Ocr_V1_WatchProgress()
-            message.id = kind.rawValue + batch
-            return message
+            return Ocr_V1_WatchProgress.with { $0.id = kind.rawValue + batch }
         }
     }
 

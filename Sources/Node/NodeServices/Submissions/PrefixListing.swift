@@ -8,6 +8,7 @@ import ClusterModel
 import FoundationEssentials
 import ObjectStorage
 import Submission
+import SwiftProtobuf
 import Wire
 
 /// Lists prefixes and submits their images.
@@ -47,9 +48,7 @@ actor PrefixListing {
         var cursor = cursor
         if cursor.lanes.count != Self.laneCount {
             cursor.lanes = (0..<Self.laneCount).map { lane in
-                var position = Ocr_V1_ListingLane()
-                position.prefix = UInt32(lane)
-                return position
+                return Ocr_V1_ListingLane.with { $0.prefix = UInt32(lane) }
             }
         }
         self.cursor = cursor
@@ -139,8 +138,8 @@ actor PrefixListing {
             }
         }
         // A store may return more keys than it was asked for.
-        for start in stride(from: 0, to: entries.count, by: Limits.submissionChunkCount) {
-            let refused = try await submit(Array(entries[start...].prefix(Limits.submissionChunkCount)))
+        for chunk in entries.chunked(by: Limits.submissionChunkCount) {
+            let refused = try await submit(chunk)
             skipped += refused
             failed += refused.filter { !$0.isSinkOutput }.map { SourceReference(bytes: Array($0.source)) }
         }

@@ -200,8 +200,7 @@ struct RepairRun: Sendable {
 
     private mutating func submit(_ candidates: [LostJobs.Candidate], to batch: Batch) async throws {
         do {
-            for start in stride(from: 0, to: candidates.count, by: Limits.submissionChunkCount) {
-                let entries = candidates[start...].prefix(Limits.submissionChunkCount).map(\.entry)
+            for entries in candidates.map(\.entry).chunked(by: Limits.submissionChunkCount) {
                 repeat {
                     try Task.checkCancellation()
                 } while try await admissions.admit(
@@ -266,8 +265,7 @@ struct RepairRun: Sendable {
     }
 
     private mutating func submit(_ parts: [Submission]) async throws {
-        for start in stride(from: 0, to: parts.count, by: Limits.lookupCount) {
-            let chunk = parts[start...].prefix(Limits.lookupCount)
+        for chunk in parts.chunked(by: Limits.lookupCount) {
             let keys = try await admissions.questions.absent(chunk.map(\.key))
             try await admissions.changes.admitAll(chunk.filter { keys.contains($0.key) })
             count(keys.count)

@@ -82,11 +82,8 @@ package struct StoreListing: RemoteListing {
     }
 
     package func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource {
-        let transfer: ObjectTransfer
-        do throws(StoreError) {
-            transfer = try stores.transfer(source, expected: nil)
-        } catch {
-            throw SubmissionError(error.text)
+        let transfer: ObjectTransfer = try Self.waited { () throws(StoreError) in
+            try stores.transfer(source, expected: nil)
         }
         _ = try Self.waited { () throws(StoreError) in try await transfer.open() }
         return ByteSource { () throws(SubmissionError) in

@@ -59,8 +59,7 @@ package struct WebhookReader: Sendable {
         let own: NodeAnswers = webhooks.changes.own
         let now: UInt64? = own.loop.snapshot?.inventoryDigest
         if now != digest {
-            let (reader, before, layout) = (own.reader, tasks, own.facts.layout)
-            tasks = try await own.reads.run { try reader.openTasks(updating: before, layout: layout) }
+            tasks = try await own.read { [tasks] in try $0.openTasks(updating: tasks, layout: own.facts.layout) }
             digest = now
         }
         return tasks.webhooks.compactMap { batch, record in

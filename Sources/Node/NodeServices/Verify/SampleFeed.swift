@@ -1,6 +1,7 @@
 // The sample of a whole cluster: the next jobs of every node, merged in their common order. A few of each node are in memory.
 
 import ClusterModel
+import SystemSupport
 import Wire
 
 /// What a node says about its part of a sample.
@@ -55,14 +56,8 @@ struct SampleFeed: Sendable {
     private mutating func refill() async throws {
         let empty = parts.indices.filter { parts[$0].jobs.isEmpty && !parts[$0].isAtEnd }
         guard !empty.isEmpty else { return }
-        let pages = try await withThrowingTaskGroup(of: (Int, SamplePage).self) { group in
-            for index in empty {
-                let part = parts[index]
-                group.addTask { (index, try await part.fetch(part.last)) }
-            }
-            return try await group.reduce(into: [(Int, SamplePage)]()) { $0.append($1) }
-        }
-        for (index, page) in pages {
+        let pages = try await empty.map { parts[$0] }.concurrentMap(limit: .max) { try await $0.fetch($0.last) }
+        for (index, page) in zip(empty, pages) {
             parts[index].last = page.jobs.last.map { SampleRank($0.key) } ?? parts[index].last
             parts[index].jobs = page.jobs.reversed()
             parts[index].reusedAfter = page.reusedAfter

@@ -14,8 +14,7 @@ extension Admissions {
     func submit(_ entries: [Ocr_V1_SubmitEntry], of watch: Watch, isDryRun: Bool) async -> WatchSubmission {
         var outcome = WatchSubmission()
         do {
-            let reader = own.reader
-            let batches = try await own.reads.run { try reader.batches() }
+            let batches = try await own.read { try $0.batches() }
             guard var batch = batches.first(where: { $0.id == watch.batch }) else {
                 outcome.error = "batch \(watch.batch.name) has not reached this node yet"
                 return outcome
