@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Records every on-disk format that a released binary writes: scripts/make-release-fixture.sh BINARY NAME
 #
-# The result is Tests/Fixtures/releases/NAME.tar.gz, which ReleasedFormatTests opens with the current code.
-# Tests/Fixtures/README.md lists its contents.
+# The results are NAME.tar.gz and NAME-work.tar.gz in Tests/Fixtures/releases, which ReleasedFormatTests and
+# test_documents_released.py open with the current code. Tests/Fixtures/README.md lists their contents.
 set -euo pipefail
 if [ $# != 2 ]; then
     echo "usage: scripts/make-release-fixture.sh BINARY NAME" >&2
@@ -10,7 +10,7 @@ if [ $# != 2 ]; then
 fi
 binary=$(realpath "$1")
 root=$(cd "$(dirname "$0")/.." && pwd)
-archive=$root/Tests/Fixtures/releases/$2.tar.gz
+archive=$root/Tests/Fixtures/releases/$2
 
 # The state of `run` is tied to absolute paths, so the test unpacks the archive at this same place.
 work=/tmp/ocr-cluster-fixture
@@ -25,9 +25,9 @@ isolated=(env -i "PATH=$PATH" "HOME=$work/home" NODE_CLOUD_PROVIDER=none "$binar
 node() { "${isolated[@]}" "$@"; }
 has_command() { node --help | grep -E "^  $1 " >/dev/null; }
 
-start() { # DATA_DIRECTORY
+start() { # DATA_DIRECTORY [FLAG…]
     "${isolated[@]}" start --data-dir "$1" --config empty.conf --key first.key --listen 127.0.0.1:0 --workers 1 \
-        --name fixture >"$1.log" 2>&1 9<&- &
+        --name fixture "${@:2}" >"$1.log" 2>&1 9<&- &
     nodes=($!)
     until node status --data-dir "$1" >/dev/null 2>&1; do
         kill -0 "${nodes[0]}" || { cat "$1.log" >&2; exit 1; }
@@ -39,6 +39,12 @@ stop() { # DATA_DIRECTORY
     node drain --restart --data-dir "$1"
     wait "${nodes[0]}"
     nodes=()
+}
+
+pack() { # ARCHIVE
+    # These describe the machine, not the format.
+    find . \( -name '*.log' -o -name machine -o -name lock -o -name '*-shm' \) -delete
+    tar --format=pax --pax-option=delete=atime,delete=ctime --sort=name --owner=0 --group=0 --numeric-owner -c . | gzip -9n >"$1"
 }
 
 mkdir home scans many sink
@@ -86,7 +92,37 @@ stop exporting
 if has_command run; then node run scans/eng_hyphenated.png scans/deu_directory.tif --to text --workers 1; fi
 
 rm -r sinking many whole* empty.conf letters.csv
-# These describe the machine, not the format.
-find . \( -name '*.log' -o -name machine -o -name lock -o -name '*-shm' \) -delete
-mkdir -p "$(dirname "$archive")"
-tar --format=pax --pax-option=delete=atime,delete=ctime --sort=name --owner=0 --group=0 --numeric-owner -c . | gzip -9n >"$archive"
+pack "$archive.tar.gz"
+has_command backup || exit 0
+
+# The second archive has a node in the middle of its work, and its backup.
+find . -mindepth 1 ! -name first.key -delete
+mkdir home scans
+: >empty.conf
+cp "$root/Tests/Fixtures/images/eng_hyphenated.png" scans
+port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+start data --http "127.0.0.1:$port"
+node submit scans --batch layered --outputs pdf-layer --data-dir data
+node wait --data-dir data
+if has_command correct; then
+    mkdir sink
+    node submit scans --batch sunk --sink "$work/sink" --data-dir data
+    node wait --data-dir data
+    node export --batch layered --format text -o edited --data-dir data
+    sed -i s/Petition/Protest/ edited/*.txt
+    for batch in layered sunk; do node correct --batch $batch edited/*.txt --data-dir data; done
+    node wait --data-dir data
+    node export --batch layered --format alto -o alto --data-dir data
+    mkdir existing
+    cp scans/* existing
+    cp alto/*.alto.xml existing/eng_hyphenated.xml
+    rm -r alto edited
+    node run scans --to text --workers 1
+fi
+node backup all.backup --data-dir data
+node pause --data-dir data
+curl -fsS --noproxy '*' -F "file=@$root/Tests/Fixtures/images/eng_simple.gif" "http://127.0.0.1:$port/v1/jobs?batch=uploaded"
+if [ -d existing ]; then node submit existing --batch existing --existing-text keep --data-dir data; fi
+stop data
+rm -r home empty.conf
+pack "$archive-work.tar.gz"

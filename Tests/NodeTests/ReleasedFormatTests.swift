@@ -48,11 +48,13 @@ private final class Release {
 
 @Suite(.waits)
 struct ReleasedFormatTests {
-    private static let releases = ["0.1.0-dev", "0.1.0", "0.2.0", "0.3.0", "0.4.0"]
+    private static let releases = ["0.1.0-dev", "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
     /// The name that was recorded. A node with a keyring would otherwise listen on every interface.
     private static let flags = ["--name", "fixture", "--listen", "127.0.0.1:0"]
 
-    @Test(.bothTiers, arguments: Tier.share(of: zip(["0.1.0-dev", "0.1.0", "0.1.0", "0.2.0"], [6, 7, 8, 12])))
+    @Test(
+        .bothTiers,
+        arguments: Tier.share(of: zip(["0.1.0-dev", "0.1.0", "0.1.0", "0.2.0", "0.5.0"], [6, 7, 8, 12, 13])))
     func `a ledger keeps its results, and its texts are found in every script`(name: String, schema: Int) throws {
         let release = try Release(name)
         let ledger = release.path + "/data/ledger.sqlite"
