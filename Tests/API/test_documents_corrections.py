@@ -120,6 +120,23 @@ class Corrections(unittest.TestCase):
             self.assertIn(name, ran.stderr)
         self.assertEqual(["corrections" in row for row in self.rows()], [True, False, False, False])
 
+    def test_what_cannot_be_done_is_no_success(self) -> None:
+        self.submit({"a.png": image("anchor")})
+        (self.folder / "all").mkdir()
+        folder, _ = self.export("text", "all/text")
+        _, [markdown] = self.export("markdown", "all/markdown")
+        self.assertEqual(self.correct(folder.parent).returncode, 0)
+        edit(markdown, "anchor", "Nowak")
+        edited = self.correct(folder.parent)
+        absent = self.correct("--restore", "--page", "2", self.job)
+        (folder / "index.jsonl").unlink()
+        (folder / "index.jsonl").symlink_to("index.jsonl")
+        unreadable = self.correct(folder / "a.png.txt")
+        for ran, problem in ((edited, "a.png.md: only"), (absent, "page 2"), (unreadable, "index.jsonl")):
+            with self.subTest(problem):
+                self.assertNotEqual(ran.returncode, 0)
+                self.assertIn(problem, ran.stderr)
+
     def test_a_page_of_a_split_file(self) -> None:
         self.submit({"book.zip": archive({f"{number}.png": image("anchor") for number in range(9)})})
         _, files = self.export("text")

@@ -13,6 +13,8 @@ extension OperationContext {
     /// Scans that are corrected at the same time.
     private static let correctionConcurrency: Int = 8
 
+    private typealias Listing = (files: EditedFiles, exported: ExportedFiles, report: CorrectionReport)
+
     /// Saves the edits in some files, and in those below some folders. A file that cannot be used does not stop the others.
     ///
     /// - Parameters:
@@ -21,10 +23,7 @@ extension OperationContext {
     ///   - isForced: see `EditedDocument.isForced`.
     package func correct(_ paths: [[UInt8]], in batch: String, isForced: Bool) async throws -> CorrectionReport {
         let queue = BlockingQueue("correct")
-        let listed: (files: EditedFiles, report: CorrectionReport) = try await queue.run { try Self.list(paths) }
-        let exported: ExportedFiles = await queue.run {
-            listed.files.files.reduce(into: ExportedFiles()) { $0.readIndexes(above: $1.path.text) }
-        }
+        let listed: Listing = try await queue.run { try Self.list(paths) }
         return try await withNode { admin in
             let paired: EditedFiles = try await admin.jobs(JobQuery(batch: batch)) { lines in
                 var files: EditedFiles = listed.files
@@ -39,7 +38,7 @@ extension OperationContext {
                 var report = CorrectionReport()
                 for file in files {
                     do {
-                        let entries: [ExportedFiles.Entry] = exported.entries[file.path.text] ?? []
+                        let entries: [ExportedFiles.Entry] = listed.exported.entries[file.path.text] ?? []
                         report.add(try await Self.save(file, entries, in: batch, isForced: isForced, queue, admin))
                     } catch {
                         if Task.isCancelled || OperationError.isLostConnection(error) { throw error }
@@ -53,27 +52,33 @@ extension OperationContext {
     }
 
     /// Blocks.
-    private static func list(_ paths: [[UInt8]]) throws -> (files: EditedFiles, report: CorrectionReport) {
-        var (files, report) = (EditedFiles(), CorrectionReport())
+    private static func list(_ paths: [[UInt8]]) throws -> Listing {
+        var (files, exported, report, entryCount) = (EditedFiles(), ExportedFiles(), CorrectionReport(), 0)
         func visit(_ path: [UInt8], depth: Int) throws {
             let name = SourceReference(bytes: path)
-            guard depth <= DirectoryWalk.depthLimit, files.files.count < editedFileLimit else {
+            entryCount += 1
+            guard depth <= DirectoryWalk.depthLimit, entryCount <= editedFileLimit else {
                 throw OperationError(
                     "there are more than \(editedFileLimit) files, or a cycle of links, at \(name.text)")
             }
-            do {
-                if FileStatus(path)?.isFolder == true {
-                    for entry in try Files.names(in: name.text).sorted() where !entry.hasPrefix(".") {
-                        try visit(path + Array("/\(entry)".utf8), depth: depth + 1)
-                    }
-                } else if FileStatus(path) == nil {
-                    throw OperationError("there is no such file")
-                } else if !files.add(name), depth == 0 {
-                    throw OperationError(
-                        "only text, ALTO, PAGE and hOCR files can be read", hint: "name it *.txt or *.xml")
+            guard let status = FileStatus(path) else {
+                return report.refuse(name.text, OperationError("there is no such file"))
+            }
+            if status.isFolder {
+                var entries: [String] = []
+                do { entries = try Files.names(in: name.text) } catch { report.refuse(name.text, error) }
+                for entry in entries.sorted() where !entry.hasPrefix(".") {
+                    try visit(path + Array("/\(entry)".utf8), depth: depth + 1)
                 }
-            } catch {
-                report.refuse(name.text, error)
+                return
+            }
+            try exported.readIndexes(above: name.text)
+            // A folder may also hold scans and other exports. Those matter only if they were edited.
+            if !files.add(name), depth == 0 || exported.entries[name.text]?.match(name) == false {
+                let problem = OperationError(
+                    "only the edits of text, ALTO, PAGE and hOCR files can be saved",
+                    hint: "make them in an export with --format text")
+                report.refuse(name.text, problem)
             }
         }
         for path in paths { try visit(path, depth: 0) }
@@ -81,7 +86,7 @@ extension OperationContext {
             throw OperationError(
                 "no .txt, .xml or .hocr files were found", hint: "name the folder with the edited export")
         }
-        return (files, report)
+        return (files, exported, report)
     }
 
     private static func save(
@@ -128,7 +133,11 @@ extension OperationContext {
         try await withNode { admin in
             var report = CorrectionReport(fileCount: targets.count)
             for target in targets {
-                for job in try await admin.editableJobs(of: target, in: batch, page: page) {
+                let jobs: [EditableJob] =
+                    if let page { [try await admin.page(page, of: target, in: batch).job] } else {
+                        try await admin.editableJobs(of: target, in: batch)
+                    }
+                for job in jobs {
                     let edits: [(page: EditablePage, edits: [EditablePage.Edit])] = job.pages
                         .filter { $0.number == page ?? $0.number }.map { page in
                             let lines: [Int] = page.lines.indices.filter {

@@ -56,7 +56,8 @@ struct EditedDocument: Sendable {
         // A text cannot show that its last page is empty.
         guard count == pageCount || count + 1 == pageCount && transcription.layouts.isEmpty else {
             throw OperationError(
-                "it has \(count) pages, but its scan has \(pageCount)", hint: "keep the form feeds between the pages")
+                "it has \(HumanText.count(count, "page")), but its scan has \(pageCount)",
+                hint: "keep the form feeds between the pages")
         }
         var report = CorrectionReport(fileCount: 1)
         let changes: [[(page: EditablePage, edits: [EditablePage.Edit])]] = try jobs.map { job, start in

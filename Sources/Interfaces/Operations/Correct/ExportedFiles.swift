@@ -26,15 +26,22 @@ struct ExportedFiles: Sendable {
     private(set) var entries: [String: [Entry]] = [:]
 
     /// Reads the indexes that may list a file. A line that is not one of ours says nothing. Blocks.
-    mutating func readIndexes(above path: String) {
+    mutating func readIndexes(above path: String) throws {
         var folder: Substring = path[...]
         while let slash = folder.lastIndex(of: "/"), folders.insert(folder[..<slash]).inserted {
             folder = folder[..<slash]
-            let index: [UInt8]? = try? Files.read(
-                "\(folder)/index.jsonl", upTo: Self.indexByteLimit, options: .nonBlocking)
+            let index: [UInt8]
+            do throws(Errno) {
+                index = try Files.read("\(folder)/index.jsonl", upTo: Self.indexByteLimit, options: .nonBlocking)
+            } catch {
+                if error == .noSuchFileOrDirectory { continue }
+                throw OperationError(
+                    "cannot read \(folder)/index.jsonl: \(error)",
+                    hint: "make it readable: it tells your edits from an earlier reading")
+            }
             let decoder = JSONDecoder()
             decoder.keyDecodingStrategy = .convertFromSnakeCase
-            for line in (index ?? []).split(separator: 0x0A) {
+            for line in index.split(separator: 0x0A) {
                 guard let entry = try? decoder.decode(Entry.self, from: Data(line)), let file = entry.file else {
                     continue
                 }
