@@ -6,16 +6,10 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct DocumentTests {
-    @Test func `documents and code say of each other what is so`() throws {
-        // One implementation for `make check` and for this test.
-        let check = Process()
-        check.executableURL = SourceTree.root.appending(path: "scripts/check-docs.sh")
-        let output = Pipe()
-        check.standardError = output
-        try check.run()
-        let complaints = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        check.waitUntilExit()
-        #expect(check.terminationStatus == 0, "\(complaints)")
+    @Test func `the changelog has under 500 words a release`() throws {
+        for release in try SourceTree.text("CHANGELOG.md").split(separator: "\n## ") {
+            #expect(release.split(whereSeparator: \.isWhitespace).count < 500, "\(release.prefix(5))")
+        }
     }
 
     @Test func `every failure code is explained in the reference`() throws {
