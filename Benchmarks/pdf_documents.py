@@ -1,5 +1,5 @@
 """Searchable PDFs against OCRmyPDF, the text of the same pages against `tesseract`, and the cost of a page in a long
-book. draw_chart.py draws the CPU times."""
+book."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from harness import (
     Unavailable,
     environment_number,
     median,
-    product_binary,
     recogniser_environment,
     run,
     say,
@@ -110,23 +109,6 @@ def costs_of(settings: Settings, tessdata: str, documents: list[Document]) -> Co
     return costs
 
 
-def version_of(program: str) -> str:
-    """The version that a program reports, without its name or commit."""
-    ran = run([program, "--version"], 60)
-    return (ran.out.decode() or ran.errors).splitlines()[0].split()[-1].partition("+")[0]
-
-
-def chart_values(settings: Settings, costs: Costs, pages: int) -> dict[str, object]:
-    """What draw_chart.py reads."""
-    ours = f"ocr-node {version_of(product_binary(settings, 'node'))}"
-    text, pdf = "Scans to text", "Scanned PDF to searchable PDF"
-    bars = [(text, ours, costs.our_text), (text, f"tesseract {version_of('tesseract')}", costs.tesseract),
-            (pdf, ours, costs.our_pdf), (pdf, f"OCRmyPDF {version_of('ocrmypdf')}", costs.ocrmypdf)]
-    return {"pages": pages, "is_quick": settings.quick,
-            "bars": [{"task": task, "tool": tool, "is_ours": tool == ours, "cpu_seconds_per_page": seconds / pages}
-                     for task, tool, seconds in bars]}
-
-
 def add_comparison(settings: Settings, report: Report, images: list[Image], scratch: Path, tessdata: str) -> None:
     documents: list[Document] = []
     for _, group in itertools.groupby(sorted(images, key=lambda i: i.language), lambda i: i.language):
@@ -137,7 +119,6 @@ def add_comparison(settings: Settings, report: Report, images: list[Image], scra
     say(f"{len(images)} pages in {len(documents)} PDFs")
     costs, paths = costs_of(settings, tessdata, documents), [document.path for document in documents]
     ours, theirs = costs.our_pdf, costs.ocrmypdf
-    report.values = chart_values(settings, costs, len(images))
     report.notes.append(f"pdf: {len(images)} pages in {len(documents)} PDFs")
     our_size, their_size = (
         median(path.with_suffix(suffix).stat().st_size / path.stat().st_size for path in paths)

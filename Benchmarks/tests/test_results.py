@@ -1,4 +1,4 @@
-"""The results that a run leaves behind, and the chart that is drawn from them."""
+"""The results that a run leaves behind, and the README's chart."""
 
 from __future__ import annotations
 
@@ -15,9 +15,11 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 import bench
-import draw_chart
-import pdf_documents
-from harness import Report, Row, Settings
+from harness import Failed, Report, Row, Settings
+from score import chart
+from score.cache import Reading
+from score.chart import Point
+from score.pages import Page
 
 SVG = "{http://www.w3.org/2000/svg}"
 
@@ -60,44 +62,20 @@ class Parts(WithResults):
         self.assertEqual(self.kept(), {"first": [0.5], "second": [0.5, None], "third": [0.5]})
 
 
-class Chart(WithResults):
-    def publish(self, costs: pdf_documents.Costs) -> None:
-        with mock.patch.multiple(pdf_documents, version_of=lambda _: "1<2", product_binary=mock.Mock()):
-            values = pdf_documents.chart_values(Settings.from_environment(), costs, 20)
-        Report(values=values).publish([("CPU", "A & B")], "pdf")
+class Chart(unittest.TestCase):
+    def test_errors_start_at_zero_and_equal_ratios_of_cpu_time_are_equal_distances(self) -> None:
+        points = [Point("tesseract", 4.0, 0.2), Point("plain", 0.25, 0.1), Point("a<b", 1.0, 0.0)]
+        drawing = ElementTree.fromstring(chart.chart(points, 38))
+        xs, ys = ([int(dot.attrib[name]) for dot in drawing.findall(f"{SVG}circle")] for name in ("cx", "cy"))
+        self.assertEqual(xs[1] - xs[0], xs[2] - xs[1])
+        self.assertEqual((ys[1], 2 * (ys[1] - ys[0])), (chart.BOTTOM, ys[1] - ys[2]))
+        labels = {label.text: int(label.attrib["x"]) for label in drawing.findall(f"{SVG}text")}
+        self.assertEqual([labels[name] for name in ("plain", "a<b", "tesseract")], xs)
+        self.assertEqual([labels[tick] for tick in ("0.25", "1", "4")], xs)
 
-    def draw(self) -> ElementTree.Element:
-        with mock.patch("sys.argv", ["draw_chart", "--output", str(self.folder / "chart.svg")]):
-            draw_chart.main()
-        return ElementTree.parse(self.folder / "chart.svg").getroot()
-
-    def test_bars_have_one_scale_from_zero_and_the_labels_of_their_measurements(self) -> None:
-        self.publish(pdf_documents.Costs(our_text=5, tesseract=40, our_pdf=10, ocrmypdf=80))
-        drawing = self.draw()
-        bars = drawing.findall(f"{SVG}rect")
-        self.assertEqual([round(80 * float(bar.attrib["width"]) / draw_chart.LONGEST_BAR) for bar in bars],
-                         [5, 40, 10, 80])
-        self.assertEqual(len({bar.attrib["x"] for bar in bars}), 1)
-        labels = [element.text for element in drawing.findall(f"{SVG}text")]
-        self.assertEqual(labels[1:-1], [
-            "Scans to text", "ocr-node 1<2", "0.25 s", "tesseract 1<2", "2.00 s",
-            "Scanned PDF to searchable PDF", "ocr-node 1<2", "0.50 s", "OCRmyPDF 1<2", "4.00 s"])
-        self.assertRegex(labels[-1] or "", "20 scans.*A & B")
-
-    def assert_refused(self, reason: str) -> None:
-        with self.assertRaisesRegex(SystemExit, f"{reason}.*run.sh --only pdf"):
-            self.draw()
-        self.assertFalse((self.folder / "chart.svg").exists())
-
-    def test_nothing_is_drawn_without_a_whole_measurement(self) -> None:
-        self.assert_refused("No such file")
-        Report().publish([], "pdf")
-        self.assert_refused("not measured")
-        self.publish(pdf_documents.Costs(1, 1, 1, 0))
-        self.assert_refused("not above 0")
-        with mock.patch.dict("os.environ", BENCH_QUICK="1"):
-            self.publish(pdf_documents.Costs(1, 1, 1, 1))
-        self.assert_refused("smoke test")
+    def test_a_failed_page_gives_no_point(self) -> None:
+        with self.assertRaisesRegex(Failed, "could not read every page"):
+            chart.point("plain", {Page(Path("a.png"), "books", "held-out"): Reading("", has_failed=True)})
 
 
 if __name__ == "__main__":
