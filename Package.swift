@@ -284,7 +284,7 @@ let package = Package(
             "Sources/Data/ResultDatabases",
             uses:
                 """
-                CCompression ClusterModel Ledger PageFormats PageModel Results SQLite SearchWords SystemPackage
+                ClusterModel Ledger PageFormats PageModel Results SQLite SearchWords SystemPackage
                 SystemSupport Wire
                 """, settings: hot),
         library("Sources/Data/Reports", uses: "ClusterModel Results"),
@@ -360,7 +360,7 @@ let package = Package(
             "Sources/Interfaces/Backups",
             uses:
                 """
-                AdminCodec CCompression ClusterModel GRPCCore NodeCore NodeServices OCRClient Operations Reports Results
+                AdminCodec ClusterModel GRPCCore NodeCore NodeServices OCRClient Operations Reports Results
                 Submission SystemPackage SystemSupport Wire
                 """),
         library(
