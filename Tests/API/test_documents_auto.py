@@ -56,6 +56,12 @@ class AutoTest(DocumentTest):
         form = self.node.json("GET", "/api/upload-options")
         self.assertEqual((form["default_quality"], form["default_language"]), ("auto", "auto"))
 
+    def test_a_lack_of_tables_is_not_blamed_on_the_quality_level(self) -> None:
+        scan = self.write("scan.gif", SCAN)
+        self.rows(scan)
+        for arguments in ["export", *self.batch, "-o", "exported"], ["run", scan, "--to", "out"]:
+            self.assertIn("no tables were found\n", self.ocr(*arguments, "--format", "tables").stderr)
+
     def test_it_is_the_default_of_a_watch(self) -> None:
         self.write("inbox/notice.webp", NOTICE)
         self.ocr("submit", "--watch", "inbox", *self.batch)

@@ -282,6 +282,16 @@ class Clients(APITest):
         parts = state["jobs"]["done"]
         self.assertEqual((state["files"], state["summary"]), (2, f"2 files in {parts} parts: {parts} done, 0 failed"))
 
+    def test_a_new_node_describes_itself(self) -> None:
+        node = Node(scratch(self.addCleanup) / "node", self.addCleanup)
+        with self.subTest("links"):
+            self.assertIn(f"read-only: {node.url}/?token=", node.run("http-token"))
+        with self.subTest("no results"):
+            self.assertIn("the cluster has no batches: safe", node.run("drain", "--cluster", "--dry-run"))
+        node.run("pause")
+        node.upload("one", "a.gif", SCAN)
+        self.assertIn("removed with 1 job\n", node.run("batch", "rm", "one", "--yes"))
+
     def test_hints_name_the_program_as_it_is_installed(self) -> None:
         self.assertIn("ocr-node batches", self.node.call("GET", "/v1/batches/none").json()["hint"])
         for path, accepted in (("/v1/batches", "*/*"), ("/api/overview", "*/*"), ("/", "text/html")):

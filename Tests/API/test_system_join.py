@@ -8,6 +8,13 @@ from api_nodes import APITest, Node, command, free_port, scratch, until
 
 
 class Keys(APITest):
+    def test_doctor_fails_a_named_node_that_it_has_no_key_for(self) -> None:
+        folder = scratch(self.addCleanup)
+        seed = Node(folder / "seed", self.addCleanup)
+        ran = command("doctor", seed.peer, "--data-dir", "keyless", cwd=folder)
+        self.assertRegex(ran.stdout, f"fail +seed +{seed.peer} cannot be tested without a cluster key")
+        self.assertEqual(ran.returncode, 1)
+
     def test_an_older_key_file_replaces_a_wrong_key_only_until_the_node_has_joined(self) -> None:
         folder = scratch(self.addCleanup)
         seed = Node(folder / "seed", self.addCleanup)

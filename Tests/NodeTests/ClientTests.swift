@@ -112,6 +112,16 @@ extension OCRCluster {
         await #expect(throws: Stop.self) { try await cluster.results(batch: "b") { _ in throw Stop() } }
         #expect(await kind { try await cluster.submit([path + ".absent"], batch: "c") } == .failed)
         #expect(await kind { try await cluster.submit([], batch: "d") } == .failed)
+
+        try FileManager.default.createDirectory(atPath: node.directory + "/in/b/pdf", withIntermediateDirectories: true)
+        var profile = Profile.standard
+        profile.outputs = [.text, .pdfLayer]
+        _ = try write(
+            SinkLabel(batch: "b", created: 0, profile: profile, language: "eng").json, "in/b/batch.json", for: node)
+        for name in ["in/scan.pdf", "in/b/pdf/scan.pdf"] {
+            _ = try write(PDFBuilder.text(pageCount: 1), name, for: node)
+        }
+        #expect(try await cluster.submit([node.directory + "/in"], batch: "e").submittedCount == 1)
         node.kill(SIGKILL)
         #expect(await kind { _ = try await cluster.files() } == .unavailable)
     }

@@ -55,8 +55,8 @@ private struct ScriptedSeeds: SeedProbe {
         #expect(findings[7].message == "a:7 (10.0.0.1:7): unreachable over both TCP and UDP")
     }
 
-    @Test func `without a probe seeds are not spoken of`() async {
-        #expect(await ClusterChecks.seeds(["a:1"], probe: nil).isEmpty)
+    @Test func `a seed that cannot be tested without a key fails`() async {
+        #expect(await ClusterChecks.seeds(["a:1"], probe: nil).map(\.verdict) == [.fail])
     }
 
     @Test func `the key must be there, a secret and a key`() throws {

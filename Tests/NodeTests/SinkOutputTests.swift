@@ -4,6 +4,7 @@ import ClusterModel
 import Foundation
 @testable import NodeServices
 import Results
+import Submission
 import TestHarness
 import Testing
 

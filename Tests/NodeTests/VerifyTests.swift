@@ -105,7 +105,7 @@ struct VerifyTests {
         #expect(alone.exitCode == 0, "\(alone.output) \(alone.errors)")
         #expect(Self.count(alone, "equal") == 1 && Self.count(alone, "same_node") == 1)
         #expect(Self.count(alone, "reused") == 1 && Self.count(alone, "sample") == 1)
-        #expect(alone.errors.contains("there was no other node") && alone.errors.contains("1 results were skipped"))
+        #expect(alone.errors.contains("there was no other node") && alone.errors.contains("1 result was skipped"))
 
         // The one that was recognised: which of both is chance.
         let row = try #require(node.rows("s").first { $0["reused"] is NSNull })

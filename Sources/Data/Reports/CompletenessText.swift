@@ -55,7 +55,7 @@ extension CompletenessReport {
         switch value {
         case nil, .complete: nil
         case .short(let count):
-            "\(HumanText.count(UInt64(count))) \(count == 1 ? "job is" : "jobs are") lost"
+            "\(HumanText.count(count, "job is", "jobs are")) lost"
                 + (isRepairing ? " and being restored" : "") + repairNote
         case .unknown(.notJoined): "this node has not joined its cluster"
         case .unknown(.shardsUnavailable): "some shards do not respond"

@@ -33,7 +33,7 @@ package enum LowConfidencePages {
     /// Says how many pages seem to be in a language whose model has not read them; nil for none.
     package static func note(otherLanguage count: UInt64) -> String? {
         guard count > 0 else { return nil }
-        return "\(HumanText.count(count)) \(count == 1 ? "page seems" : "pages seem") to be in a language that is not "
+        return "\(HumanText.count(count, "page seems", "pages seem")) to be in a language that is not "
             + "installed or was not selected: use `node models install fast NAME`, then --quality auto with `run`, "
             + "or with `redo --below-accuracy 100`"
     }
@@ -41,7 +41,7 @@ package enum LowConfidencePages {
     /// Says how many pages seem to be handwritten, and were read without the model for that; nil for none.
     static func note(handwritten count: UInt64) -> String? {
         guard count > 0 else { return nil }
-        return "\(HumanText.count(count)) \(count == 1 ? "page looks" : "pages look") handwritten: "
+        return "\(HumanText.count(count, "page looks", "pages look")) handwritten: "
             + "use `node models install handwriting`, then run again with --quality auto"
     }
 }

@@ -144,7 +144,7 @@ extension StatusReport {
         }
         return [
             StatusProblem(
-                text: "\(HumanText.count(work.unknownShards)) shards did not respond: their jobs are not counted",
+                text: "\(HumanText.count(work.unknownShards, "shard")) did not respond: their jobs are not counted",
                 fix: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
         ]
     }
@@ -313,7 +313,7 @@ extension StatusReport {
         let count = work.failed
         return [
             StatusProblem(
-                text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",
+                text: "\(HumanText.count(count, "job has", "jobs have")) failed permanently",
                 fix: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
         ]
     }

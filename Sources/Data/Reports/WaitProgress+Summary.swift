@@ -20,7 +20,7 @@ extension WaitProgress {
             parts.append("\(HumanText.count(undelivered)) not in their sink yet\(sinkProblem)")
         }
         if unknownShards > 0 {
-            parts.append("\(HumanText.count(unknownShards)) shards are unavailable")
+            parts.append("\(HumanText.count(unknownShards, "shard is", "shards are")) unavailable")
         } else if let unproved {
             parts.append(HumanText.printable(unproved.detail))
         } else if let problem = completeness.problem {

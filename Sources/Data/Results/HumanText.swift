@@ -25,9 +25,11 @@ package enum HumanText {
         return text
     }
 
-    /// "1 page", "1,234 pages".
-    package static func count(_ value: some BinaryInteger, _ noun: String) -> String {
-        "\(count(UInt64(clamping: value))) \(noun)\(value == 1 ? "" : "s")"
+    /// "1 page", "1,234 pages"; "– pages" when it is not known.
+    ///
+    /// - Parameter plural: needed unless it only adds an "s", as for "batches" or "jobs are".
+    package static func count(_ value: (some BinaryInteger)?, _ singular: String, _ plural: String? = nil) -> String {
+        "\(count(value.map { UInt64(clamping: $0) })) \(value == 1 ? singular : plural ?? singular + "s")"
     }
 
     /// "12.3", "1,234"; "–" when it is not known.

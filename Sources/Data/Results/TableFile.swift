@@ -40,7 +40,12 @@ struct TableFile: Sendable {
 
 /// What is said when the format `tables` has nothing to write.
 package enum NoTables {
-    package static let text: String = "no tables were found; --quality plain does not look for them"
+    package static let text: String = "no tables were found"
+
+    /// For a run, whose other formats are written at any quality level.
+    package static func text(at quality: String?) -> String {
+        text + (isExpected(at: quality) ? "; --quality plain does not look for them" : "")
+    }
 
     /// Whether Tesseract searches for no tables at a batch's quality level; nil stands for plain.
     package static func isExpected(at quality: String?) -> Bool {
@@ -50,7 +55,7 @@ package enum NoTables {
     /// For such a batch, and for the HTTP API, where an empty answer could not say why.
     package static var error: OperationError {
         .refused(
-            "no-tables", "no tables were found",
+            "no-tables", text,
             hint: "--quality plain does not look for them; use --quality auto (in a request: quality=auto)")
     }
 }

@@ -165,7 +165,12 @@ private struct RestoreRun: Sendable {
         }
         guard let label else { throw OperationError("the node did not confirm it", kind: .incomplete) }
         var problems: [String] = []
-        if requeued > 0 { problems.append("\(requeued) results are missing from its sink; their jobs will run again") }
+        if requeued > 0 {
+            problems.append(
+                "\(HumanText.count(requeued, "result is", "results are")) missing from its sink; their "
+                    + "jobs will run again"
+            )
+        }
         if unused > 0 {
             problems.append(
                 "texts might not be restored (\(unused)), because their jobs have restarted "

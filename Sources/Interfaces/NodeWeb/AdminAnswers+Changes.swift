@@ -103,7 +103,7 @@ extension AdminAnswers {
 
     private func pause(_ node: String) async throws -> ChangeAnswer {
         let answer = try await client.setPaused(true, node: node)
-        return ChangeAnswer("Node paused; \(answer.running) jobs still running.")
+        return ChangeAnswer("Node paused; \(HumanText.count(answer.running, "job")) still running.")
     }
 
     private func drain(_ node: String, isTrial: Bool, allowsFewerReplicas: Bool) async throws -> ChangeAnswer {

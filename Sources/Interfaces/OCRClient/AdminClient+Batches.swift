@@ -33,7 +33,7 @@ extension [RedoProgress] {
         let unanswered: UInt64 = reduce(0) { $0 + $1.unanswered }
         guard unanswered > 0 else { return }
         throw OperationError(
-            "timed out waiting for confirmation of \(HumanText.count(unanswered)) jobs",
+            "timed out waiting for confirmation of \(HumanText.count(unanswered, "job"))",
             hint: "try again: nothing is duplicated")
     }
 }

@@ -43,7 +43,7 @@ package struct ChangeResult: Sendable {
                 "a sink has not recorded the change", hint: "fix the sink and repeat the command", kind: .incomplete)
         }
         return OperationError(
-            "\(HumanText.count(unknownShards)) shards did not respond: their jobs were not changed",
+            "\(HumanText.count(unknownShards, "shard")) did not respond: their jobs were not changed",
             hint: "try again when `node status` shows the work as complete", kind: .incomplete)
     }
 }

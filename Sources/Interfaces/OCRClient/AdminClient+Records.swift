@@ -115,7 +115,8 @@ extension AdminClient {
                 }
             }
             guard hasBegun, isComplete else {
-                throw OperationError("the export was interrupted after \(rows) jobs", hint: "rerun the command")
+                throw OperationError(
+                    "the export was interrupted after \(HumanText.count(rows, "job"))", hint: "rerun the command")
             }
             return nil
         }

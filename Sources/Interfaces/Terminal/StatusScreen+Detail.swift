@@ -92,7 +92,8 @@ extension StatusReport {
             facts.append(
                 (
                     "fallback engine \(HumanText.printable(reader.name))",
-                    "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) running\(spent)\(problem)"
+                    "\(HumanText.count(reader.pages, "page")), \(HumanText.count(reader.running)) "
+                        + "running\(spent)\(problem)"
                 ))
         }
         if let dataDir = node.dataDir { facts.append(("data directory", HumanText.printable(dataDir))) }

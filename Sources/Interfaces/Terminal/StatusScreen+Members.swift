@@ -29,7 +29,10 @@ package struct MemberTable {
         }
         let others = status.nodes.filter { !Self.isReplaced($0) }
         return lines(of: others, width: width, room: room.map { $0 - 1 }, usesColor: usesColor)
-            + ["and \(HumanText.count(UInt64(replaced))) dead nodes that were replaced: node status --json"]
+            + [
+                "and \(HumanText.count(replaced, "dead node that was", "dead nodes that were")) "
+                    + "replaced: node status --json"
+            ]
     }
 
     private static func isReplaced(_ node: NodeStatus) -> Bool {

@@ -83,10 +83,10 @@ extension StatusReport {
         let passedOver = nodes.count { $0.isPassedOver }
         if passedOver > 0 { line += ", \(passedOver) passed over" }
         if let shards = cluster.shards, let replicas = cluster.replicas {
-            line += ", \(HumanText.count(shards)) shards, replication factor \(replicas)"
+            line += ", \(HumanText.count(shards, "shard")), replication factor \(replicas)"
         }
         if let underReplicatedShards = cluster.underReplicatedShards, underReplicatedShards > 0 {
-            line += ", \(HumanText.count(underReplicatedShards)) shards under-replicated"
+            line += ", \(HumanText.count(underReplicatedShards, "shard")) under-replicated"
         }
         return [line]
     }
@@ -101,7 +101,7 @@ extension StatusReport {
             + ", \(HumanText.count(work.failed)) failed, "
             + "\(HumanText.count(work.cancelled)) cancelled, \(HumanText.count(work.total)) total"
         if !work.complete {
-            let shards = "\(work.unknownShards) shards did not respond"
+            let shards = "\(HumanText.count(work.unknownShards, "shard")) did not respond"
             line += " (\(work.unknownShards > 0 ? shards : work.completeness.problem ?? shards))"
         }
         var lines = [line] + fileLines
@@ -143,12 +143,9 @@ extension StatusReport {
     /// "3 files in 7 jobs, 22 pages done"; nothing without jobs, or where no node counts either.
     private var fileLines: [String] {
         guard work.total > 0, work.files != nil || work.pages != nil else { return [] }
-        func counted(_ value: UInt64?, _ noun: String) -> String {
-            "\(HumanText.count(value)) \(noun)\(value == 1 ? "" : "s")"
-        }
-        let jobs = work.files != nil && work.files != work.total ? " in \(counted(work.total, "job"))" : ""
-        let pages = counted(work.pages, "page")
-        return ["\(counted(work.files, "file"))\(jobs), \(pages) done"]
+        let jobs = work.files != nil && work.files != work.total ? " in \(HumanText.count(work.total, "job"))" : ""
+        let pages = HumanText.count(work.pages, "page")
+        return ["\(HumanText.count(work.files, "file"))\(jobs), \(pages) done"]
     }
 
     /// "reader qwen: 1,204 pages, $2.41 spent": of each that has been used, summed over the nodes.

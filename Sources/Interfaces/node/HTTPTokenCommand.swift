@@ -21,7 +21,9 @@ struct HTTPTokenCommand: AsyncParsableCommand {
     @Option(help: "The configuration file.") var config: String?
     @Option(
         name: .customLong("http"),
-        help: ArgumentHelp("The dashboard's address, if it is not in the configuration file.", valueName: "[addr:]port")
+        help: ArgumentHelp(
+            "The dashboard's address (default: that of the running node, or the configured one).",
+            valueName: "[addr:]port")
     )
     var http: String?
     @Flag(help: "Print the result as JSON.") var json = false
@@ -45,7 +47,8 @@ struct HTTPTokenCommand: AsyncParsableCommand {
                 ("file", .text(path)), ("read", .text(tokens.read)), ("operator", .text(tokens.operating)),
             ])
         }
-        let address = Self.address(configuration, flag: http)
+        let served: String? = http == nil ? await WebAccess.runningAddress(directory: directory) : http
+        let address = Self.address(configuration, flag: served)
         Output.resultLine("read-only: \(address)/?token=\(tokens.read)")
         Output.resultLine("operator:  \(address)/?token=\(tokens.operating)")
     }

@@ -103,7 +103,7 @@ package struct Node: Sendable {
             }
             chmod(socketPath, Self.socketMode(in: options.dataDirectory))
             logger.info(
-                "node \(facts.name) (\(facts.id)) is ready: \(facts.slotCount) workers, \(options.dataDirectory)"
+                "node \(facts.name) (\(facts.id)) is ready: \(options.dataDirectory), workers: \(facts.slotCount)"
             )
             try await serve(parts.services(options, logger)) {
                 await departure.requested()

@@ -76,7 +76,8 @@ extension API {
     private static func changed(_ answer: ChangeResult) throws -> Response {
         if let gap = answer.gap {
             throw OperationError(
-                "\(answer.count) jobs were changed, but \(gap.message)", hint: "repeat the request", kind: .unavailable)
+                "\(HumanText.count(answer.count, "job was", "jobs were")) changed, but \(gap.message)",
+                hint: "repeat the request", kind: .unavailable)
         }
         return JSONValue.object([("changed", .unsigned(answer.count))]).response().warning(answer.warnings)
     }

@@ -90,7 +90,7 @@ package struct SubmissionTally: Sendable {
     package var summary: [String] {
         var lines = leftOut.summary
         if unnamedSkips > 0 {
-            lines.append("skipped \(HumanText.count(unnamedSkips)) objects in the part that was listed elsewhere")
+            lines.append("skipped \(HumanText.count(unnamedSkips, "object")) in the part that was listed elsewhere")
         }
         if noteCount > Self.noteLimit {
             lines.append("… and \(HumanText.count(noteCount - Self.noteLimit)) more notes")
@@ -107,7 +107,7 @@ package struct SubmissionTally: Sendable {
         }
         if unanswered > 0 {
             throw OperationError(
-                "timed out waiting for confirmation of \(HumanText.count(unanswered)) sources",
+                "timed out waiting for confirmation of \(HumanText.count(unanswered, "source"))",
                 hint: "submit again: nothing is duplicated")
         }
         if !unfinished.isEmpty { throw OperationError(unfinished, hint: advice) }
@@ -170,7 +170,15 @@ package final class SubmissionSession: Sendable {
         self.filter = filter
         self.header = message
         self.feed = feed
-        self.inspect = inspect
+        // A remote node cannot see which of this machine's folders belong to a sink.
+        let outputs: SinkOutputs? =
+            filter is FileUploader ? SinkOutputs(named: try feed.sources.map { try SourceFeed.absolute($0) }) : nil
+        self.inspect = { item in
+            guard let outputs, case .entry(let entry) = item, entry.source.isPath,
+                !outputs.excluded(paths: [entry.source.bytes]).isEmpty
+            else { return inspect(item) }
+            return inspect(.skipped(source: entry.source, reason: SkipReason.sinkOutput))
+        }
         self.report = report
     }
 

@@ -148,9 +148,12 @@ enum ClusterChecks {
 
     // MARK: Seeds
 
-    /// Each seed at all its addresses, UDP and TCP apart. Nothing is found where there is nothing to ask with.
+    /// Each seed at all its addresses, UDP and TCP apart.
     static func seeds(_ seeds: [String], probe: (any SeedProbe)?) async -> [DoctorFinding] {
-        guard let probe else { return [] }
+        guard let probe else {
+            let fix: String = "copy that cluster's key to cluster.key in the data directory, or set [cluster] key_file"
+            return seeds.map { DoctorFinding("seed", .fail, "\($0) cannot be tested without a cluster key", fix: fix) }
+        }
         var findings: [DoctorFinding] = []
         for seed in seeds {
             do {
@@ -244,7 +247,7 @@ enum ClusterChecks {
                 findings.append(
                     DoctorFinding(
                         "connections", .warn,
-                        "\(malformedRequests) malformed requests from other nodes",
+                        "\(HumanText.count(malformedRequests, "malformed request")) from other nodes",
                         fix: "compare the versions of all nodes: `node status`"))
             }
         }

@@ -185,7 +185,7 @@ struct Doctor {
         return DoctorFinding("files", .ok, "up to \(FileLimit.raise()) open files")
     }
 
-    /// Asks seeds; nil where there is no key to ask with, which is a finding of its own.
+    /// Asks seeds; nil where there is no key to ask with.
     private func seedProbe(_ configuration: NodeConfiguration, _ directory: String) -> (any SeedProbe)? {
         let file = configuration.cluster.keyFile
         return try? ClusterProbe(
@@ -194,7 +194,7 @@ struct Doctor {
     }
 
     /// What the node of the directory says; nil where none answers, which the check of the node itself tells.
-    private static func status(_ directory: String) async -> StatusReport? {
+    static func status(_ directory: String) async -> StatusReport? {
         try? await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
             try await admin.within(.seconds(10)).status()
         }
@@ -250,7 +250,7 @@ struct Doctor {
             return DoctorFinding("memory", .warn, "cannot determine this machine's memory")
         }
         let each = memory / slots
-        let text = "\(each >> 20) MiB of memory for each of \(slots) workers"
+        let text = "\(each >> 20) MiB of memory for \(slots == 1 ? "1 worker" : "each of \(slots) workers")"
         return each < MachineShare.workerByteCount
             ? DoctorFinding("memory", .warn, text, fix: "start fewer workers (--workers)")
             : DoctorFinding("memory", .ok, text)

@@ -4,6 +4,7 @@ import ClusterConfiguration
 import ClusterModel
 import NodeCluster
 import OCRClient
+import Results
 
 enum RegistryChecks {
     /// Registered nodes that are probed, of each registry.
@@ -21,7 +22,7 @@ enum RegistryChecks {
                 let (endpoints, otherKeyCount) = try await SeedRegistries.registered(
                     at: seed, cluster: name, dataDirectory: directory, keyFile: keyFile.isEmpty ? nil : keyFile,
                     stores: try StoreAccess.stores(configuration, environment: environment))
-                let count = endpoints.count == 1 ? "1 node" : "\(endpoints.count) nodes"
+                let count = HumanText.count(endpoints.count, "node")
                 findings.append(DoctorFinding("seed", .ok, "\(seed): \(count) of cluster \(name) registered"))
                 if otherKeyCount > 0 {
                     findings.append(

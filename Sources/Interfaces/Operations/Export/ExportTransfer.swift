@@ -121,7 +121,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         var question = RecordQuery(batch: request.batch ?? "", acceptsPartial: acceptsPartial)
         (question.isNatural, question.after) = (plan.isNatural, resuming)
         if let state = resuming {
-            context.report(.note("the export resumes after \(HumanText.count(UInt64(state.tally.total))) jobs"))
+            context.report(.note("the export resumes after \(HumanText.count(state.tally.total, "job"))"))
         }
         return question
     }
@@ -129,7 +129,11 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     func begin(_ header: ExportHeader) throws {
         let (batch, counts) = (request.batch ?? "", header.counts)
         if header.unknownShards > 0 {
-            context.report(.note("\(header.unknownShards) shards are unavailable; their jobs are missing"))
+            context.report(
+                .note(
+                    "\(HumanText.count(header.unknownShards, "shard is", "shards are")) unavailable; "
+                        + "their jobs are missing"
+                ))
         } else if let problem = counts.completeness.problem {
             context.report(.note("\(problem); the export may lack jobs"))
         }
@@ -140,7 +144,8 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         if let sink = header.sink {
             guard header.undelivered == 0 || acceptsPartial else {
                 throw OperationError(
-                    "\(HumanText.count(header.undelivered)) results are not in \(sink) yet: nothing was written",
+                    "\(HumanText.count(header.undelivered, "result is", "results are")) not in \(sink) "
+                        + "yet: nothing was written",
                     hint: "wait for them (node wait), or use --partial", kind: .incomplete)
             }
             if header.undelivered + pending > 0 { plan.lacksShards = true }

@@ -89,7 +89,7 @@ struct SinkReading {
 
     /// Why the segments cannot be called the whole batch, and what to do; nil where they can.
     private static func problem(_ proof: SinkProof, _ held: SinkHoldings, _ storage: String) -> (String, String)? {
-        let found = HumanText.count(UInt64(held.keys.count))
+        let found = HumanText.count(held.keys.count, "job")
         switch proof.completeness(of: held) {
         case .complete:
             return nil
@@ -101,7 +101,7 @@ struct SinkReading {
             )
         case .unknown(.inventoryStale):
             return (
-                "\(storage) has \(found) jobs, more than were recorded for its batch, so others may be missing",
+                "\(storage) has \(found), more than were recorded for its batch, so others may be missing",
                 "run `node wait` on its cluster"
             )
         case .unknown:
@@ -109,7 +109,7 @@ struct SinkReading {
             let again =
                 CompletenessReport.list(commands) + (commands.isEmpty ? "" : " and the same --sink and options")
             return (
-                "\(storage) has \(found) jobs, and its batch is not known to have finished",
+                "\(storage) has \(found), and its batch is not known to have finished",
                 "stop its watches and run `node wait`; if the cluster is gone, resume with \(again)"
             )
         }

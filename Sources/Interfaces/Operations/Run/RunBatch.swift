@@ -135,7 +135,8 @@ struct RunBatch: Sendable {
             !languages.keys.contains(where: { $0.bytes.contains(UInt8(ascii: "*")) })
         else {
             throw OperationError(
-                "the manifest changes the language of \(HumanText.count(UInt64(languages.count))) files that an earlier run recognised",
+                "the manifest changes the language of \(HumanText.count(languages.count, "file")) that "
+                    + "an earlier run recognised",
                 hint: "specify a new folder with --to", kind: .refused)
         }
         for (source, language) in languages {

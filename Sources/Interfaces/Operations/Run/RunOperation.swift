@@ -115,7 +115,7 @@ private final class RunOperation: Sendable {
                 }
                 return context.report(
                     .detail(
-                        "stopping: cancelled \(HumanText.count(count)) jobs on \(node); rerun the command to resume"))
+                        "stopping: cancelled \(HumanText.count(count, "job")) on \(node); rerun the command to resume"))
             } catch {
                 if OperationError(from: error).kind == .notFound { return }
             }
@@ -263,7 +263,7 @@ private final class RunOperation: Sendable {
             }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
-                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) },
+                tablesWarning: writer.tablesWarning, obstacle: obstacle.map { failure($0, pending: summary.pending) },
                 edits: edits)
         }
     }
@@ -363,7 +363,7 @@ private final class RunOperation: Sendable {
                 kind: .incomplete)
         }
         return OperationError(
-            "timed out waiting for the sources of \(HumanText.count(pending)) jobs: \(obstacle)",
+            "timed out waiting for the sources of \(HumanText.count(pending, "job")): \(obstacle)",
             hint: "check that the server or folder is available and rerun the command: "
                 + (request.folder == nil ? "--source-patience waits longer" : "it resumes where it stopped"),
             kind: .incomplete)

@@ -76,7 +76,7 @@ package struct RunResult: Sendable {
     /// Nil unless the destination is a folder.
     package let folder: FolderReport?
     /// Whether tables were asked for, and no page has one.
-    package let lacksTables: Bool
+    package let tablesWarning: String?
     /// Why work remains.
     package let obstacle: OperationError?
     /// What became of the texts that were edited in the folder.

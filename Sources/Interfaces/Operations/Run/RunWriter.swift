@@ -143,7 +143,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     /// Whether tables were asked for, and the last pass found results but no table.
-    var lacksTables: Bool { kinds.contains(.tables) && tableCount == 0 && summary.done > 0 }
+    private var lacksTables: Bool { kinds.contains(.tables) && tableCount == 0 && summary.done > 0 }
+    var tablesWarning: String? { lacksTables ? NoTables.text(at: quality) : nil }
 
     var report: FolderReport? {
         if case .folder(let folder) = target { folder.report } else { nil }

@@ -5,6 +5,7 @@ import ClusterModel
 import Dashboard
 import FoundationEssentials
 import Glibc
+import Reports
 import SystemPackage
 import SystemSupport
 import Transport
@@ -22,6 +23,11 @@ package enum WebAccess {
         let full =
             text.utf8.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) } ? "127.0.0.1:\(text)" : text
         return AddressText.isAddress(full) ? full : nil
+    }
+
+    /// "ADDR:PORT" at which the running node of a data directory serves the page; nil if none does.
+    package static func runningAddress(directory: String) async -> String? {
+        await Doctor.status(directory)?.own?.webAddress?.split(separator: "/").last.map(String.init)
     }
 
     /// The file that the configuration names, else that of the data directory.

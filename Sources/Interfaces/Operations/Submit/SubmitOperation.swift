@@ -145,17 +145,7 @@ extension OperationContext {
         inspect: @escaping @Sendable (FeedItem) -> [FeedItem] = { [$0] }
     ) throws -> SubmissionSession {
         let uploader: FileUploader? = try server.map { FileUploader(server: try $0.get(), isDryRun: header.dryRun) }
-        // A remote node cannot see which of this machine's folders belong to a sink.
-        let outputs: SinkOutputs? = try uploader.map { _ in
-            SinkOutputs(named: try feed.sources.map { try SourceFeed.absolute($0) })
-        }
         return try SubmissionSession(
-            header: header, feed: feed, isLive: isLive, filter: filter ?? uploader,
-            inspect: { item in
-                guard let outputs, case .entry(let entry) = item, entry.source.isPath,
-                    !outputs.excluded(paths: [entry.source.bytes]).isEmpty
-                else { return inspect(item) }
-                return inspect(.skipped(source: entry.source, reason: SkipReason.sinkOutput))
-            }, report: report)
+            header: header, feed: feed, isLive: isLive, filter: filter ?? uploader, inspect: inspect, report: report)
     }
 }

@@ -25,7 +25,7 @@ extension AdaptReport {
         lines += unusedPages.prefix(Self.exampleCount.pages).map { "  \($0.page): \($0.reason)" }
         var isAbridged: Bool = unusedPages.count > Self.exampleCount.pages
         let partial: Int = unusedLines.count(where: \.line.isPartlyUsed)
-        if let wordCount { lines.append("Handwriting: \(wordCount) different words learnt") }
+        if let wordCount { lines.append("Handwriting: \(HumanText.count(wordCount, "different word")) learnt") }
         if lineCount > 0 {
             lines.append(
                 "Lines: \(lineCount - unusedLines.count) usable, \(partial) usable in part, \(unusedLines.count - partial) unusable"

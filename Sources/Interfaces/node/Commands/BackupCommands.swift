@@ -108,8 +108,8 @@ private struct BackupReport {
                 write(HumanText.printable("\(batch.name): \(batch.text)\(sink)"))
             }
             write(
-                "\(verb) \(batches.count) \(batches.count == 1 ? "batch" : "batches") with \(HumanText.count(jobCount)) "
-                    + "\(jobCount == 1 ? "job" : "jobs")\(isComplete ? "" : ": INCOMPLETE")")
+                "\(verb) \(HumanText.count(batches.count, "batch", "batches")) with "
+                    + "\(HumanText.count(jobCount, "job"))\(isComplete ? "" : ": INCOMPLETE")")
         }
         for batch in batches {
             for problem in batch.problems {

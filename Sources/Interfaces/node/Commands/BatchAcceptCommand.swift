@@ -37,7 +37,7 @@ struct BatchAcceptCommand: AsyncParsableCommand {
         let submissions = gaps.submissions.map {
             $0.command.isEmpty
                 ? "  older unfinished submissions, too many to record"
-                : "  a submission that stopped after \(HumanText.count($0.count)) inputs: "
+                : "  a submission that stopped after \(HumanText.count($0.count, "input")): "
                     + ProgramName.spelled(HumanText.printable($0.command))
         }
         guard gaps.missing > 0 else { return submissions }

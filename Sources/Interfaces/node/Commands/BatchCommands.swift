@@ -113,14 +113,15 @@ struct BatchRemoveCommand: AsyncParsableCommand {
             Output.resultLine([("batch", .text(name)), ("removed", .unsigned(count))])
         } else {
             Output.resultLine(
-                "batch \(HumanText.printable(name)) removed with \(HumanText.count(count)) jobs")
+                "batch \(HumanText.printable(name)) removed with \(HumanText.count(count, "job"))")
         }
     }
 
     private func confirm(_ counts: BatchStatus) throws {
         let batch: String = HumanText.printable(name)
         try Terminal.confirm(
-            "Remove batch \(batch) with \(HumanText.count(counts.total)) jobs, \(HumanText.count(counts.done)) of them done?",
+            "Remove batch \(batch) with \(HumanText.count(counts.total, "job")), "
+                + "\(HumanText.count(counts.done)) of them done?",
             action: "the removal of batch \(batch)", refusal: "nothing was removed")
     }
 }

@@ -133,8 +133,9 @@ struct DrainCall: Sendable {
         let rest =
             progress.phase == "announcing"
             ? "checking replicas on other nodes"
-            : "\(HumanText.count(progress.jobsLeft)) jobs and \(HumanText.count(progress.resultsLeft)) results not yet confirmed by other nodes"
-                + (progress.filesLeft > 0 ? ", \(HumanText.count(progress.filesLeft)) files" : "")
+            : "\(HumanText.count(progress.jobsLeft, "job")) and "
+                + "\(HumanText.count(progress.resultsLeft, "result")) not yet confirmed by other nodes"
+                + (progress.filesLeft > 0 ? ", \(HumanText.count(progress.filesLeft, "file"))" : "")
         let text = "\(progress.phase): \(progress.running) running, \(rest)\(left)"
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNew { Output.message(text) }
     }

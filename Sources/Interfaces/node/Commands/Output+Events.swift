@@ -30,8 +30,8 @@ extension Output {
         case .detail(let text): message(text)
         case .submitting(let accepted, let skipped):
             update("\(HumanText.count(accepted)) submitted, \(HumanText.count(skipped)) skipped")
-        case .exporting(let rows, let total): update(bar(rows, of: total, "\(HumanText.count(rows)) jobs"))
-        case .listing(let found): update("\(HumanText.count(UInt64(found))) images found")
+        case .exporting(let rows, let total): update(bar(rows, of: total, HumanText.count(rows, "job")))
+        case .listing(let found): update("\(HumanText.count(found, "image")) found")
         case .sampling(let models, let ended, let total):
             update(bar(UInt64(ended), of: UInt64(total), "\(models): \(ended) of \(total) sample images"))
         case .phaseEnded: endProgress()

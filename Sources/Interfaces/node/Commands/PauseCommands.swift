@@ -55,7 +55,9 @@ struct PauseOptions: ParsableArguments {
             Output.resultLine("still paused")
         } else {
             let state = response.paused ? "paused" : "taking work"
-            let running = response.paused && response.running > 0 ? "; \(response.running) jobs still running" : ""
+            let running =
+                response.paused && response.running > 0
+                ? "; \(HumanText.count(response.running, "job")) still running" : ""
             Output.resultLine((response.changed ? state : "already \(state)") + running)
         }
         if isResume, response.paused {

@@ -8,11 +8,11 @@ extension PlanReport {
 
     var text: String {
         var lines = [
-            "\(HumanText.count(UInt64(imageCount))) images, \(HumanText.bytes(UInt64(max(0, byteCount))))"
+            "\(HumanText.count(imageCount, "image")), \(HumanText.bytes(UInt64(max(0, byteCount))))"
                 + (skippedCount > 0 ? ", \(HumanText.count(UInt64(skippedCount))) skipped" : "")
                 + "; \(HumanText.count(UInt64(sampleCount))) of them recognised; "
-                + (pageCount.map { "estimated for \(HumanText.count(UInt64($0))) pages on " } ?? "")
-                + "\(HumanText.count(machines, "machine")) of \(slots) workers"
+                + (pageCount.map { "estimated for \(HumanText.count($0, "page")) on " } ?? "")
+                + "\(HumanText.count(machines, "machine")) of \(HumanText.count(slots, "worker"))"
         ]
         lines += Self.estimates(
             "SETTING", forecasts.map { (setting(with: $0.models), $0.forecast, $0.models.complaint) })

@@ -52,7 +52,7 @@ struct ReadersListCommand: AsyncParsableCommand {
         }
         for definition in definitions {
             let languages =
-                definition.languages.isEmpty ? "all languages" : "\(definition.languages.count) languages"
+                definition.languages.isEmpty ? "all languages" : HumanText.count(definition.languages.count, "language")
             Output.resultLine(
                 "\(definition.name): \(definition.location), \(definition.parallelCount) at a time, \(languages)")
         }

@@ -93,7 +93,7 @@ struct RedoCommand: AsyncParsableCommand {
         let isArriving: Bool = counts.completeness.unfinished.contains { $0.active && !$0.repair }
         guard counts.remaining > 0 || isArriving else { return }
         Output.message(
-            "note: batch \(HumanText.printable(counts.name)) has \(HumanText.count(counts.remaining)) unfinished jobs"
+            "note: batch \(HumanText.printable(counts.name)) has \(HumanText.count(counts.remaining, "unfinished job"))"
                 + (isArriving ? " and is still being submitted" : "") + "; their low-confidence results "
                 + "\(dryRun ? "would" : "will") be recognised again too, but not those of later submissions")
     }
@@ -101,7 +101,8 @@ struct RedoCommand: AsyncParsableCommand {
     private func end(_ passes: [RedoProgress]) throws {
         if let skipping = passes.first(where: { $0.skipped > 0 }) {
             throw OperationError(
-                "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
+                "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped }, "job was", "jobs were")) "
+                    + "skipped: \(skipping.skippedReason)",
                 hint: "install it on each node and rerun the command")
         }
         try passes.requireConfirmed()
@@ -109,7 +110,7 @@ struct RedoCommand: AsyncParsableCommand {
 
     private static func counts(_ pass: RedoProgress) -> String {
         var parts = [
-            "\(HumanText.count(pass.found)) low-confidence results",
+            HumanText.count(pass.found, "low-confidence result"),
             "\(HumanText.count(pass.newCount)) to recognise again",
         ]
         if pass.knownCount > 0 { parts.append("\(HumanText.count(pass.knownCount)) already submitted") }

@@ -9,7 +9,7 @@ import Results
 extension RunResult {
     /// What the user must know even with `--quiet`.
     var warnings: [String] {
-        let tables: [String] = lacksTables ? [NoTables.text] : []
+        let tables: [String] = tablesWarning.map { [$0] } ?? []
         guard let folder else { return tables }
         let unused: [String] = edits.problems.map {
             "an edit did not reach the other formats: \($0.message); \($0.hint)"

@@ -223,7 +223,7 @@ struct ShowCommand: AsyncParsableCommand {
         }
         if enhancement.droppedLines > 0 {
             parts.append(
-                "\(enhancement.droppedLines) \(enhancement.droppedLines == 1 ? "line" : "lines") of noise removed")
+                "\(HumanText.count(enhancement.droppedLines, "line")) of noise removed")
         }
         return parts
     }

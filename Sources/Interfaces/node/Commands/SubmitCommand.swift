@@ -12,8 +12,8 @@ struct SubmitCommand: AsyncParsableCommand {
         commandName: "submit", abstract: "Submit images and PDFs to the cluster.",
         discussion: """
             Processing starts with the first file. Resubmitting adds only new and changed files. Directories are \
-            searched recursively; symbolic links to directories are not followed. s3://bucket/prefix selects all \
-            objects with that key prefix.
+            searched recursively; symbolic links to directories are not followed. s3://bucket/scans selects the \
+            folder scans/ if there is one, and otherwise all objects whose keys begin with scans.
 
             The cluster lists S3 prefixes itself and continues if this command ends. Any other interrupted submission \
             that has sent a source is reported as unfinished until the same command completes it, or \

@@ -112,19 +112,22 @@ struct VerifyReport: Sendable {
         var notes: [String] = []
         if header.done == 0 { notes.append("no job is done") }
         if sameNodeCount > 0 {
-            let which = sameNodeCount == ended ? "each job" : "\(HumanText.count(sameNodeCount)) jobs"
+            let which = sameNodeCount == ended ? "each job" : HumanText.count(sameNodeCount, "job")
             notes.append(
                 "there was no other node: \(which) ran on the node that first recognised it. This shows whether results can "
                     + "be repeated, not whether machines agree")
         }
         if let summary, summary.reused > 0 {
             notes.append(
-                "\(HumanText.count(summary.reused)) results were skipped: they were deduplicated from another job "
+                "\(HumanText.count(summary.reused, "result was", "results were")) skipped: deduplicated "
+                    + "from another job "
                     + "with the same image")
         }
         if let summary, summary.unknownShards > 0 {
             notes.append(
-                "\(HumanText.count(summary.unknownShards)) shards are unavailable: their jobs are not in the sample")
+                "\(HumanText.count(summary.unknownShards, "shard is", "shards are")) unavailable: their "
+                    + "jobs are not in the sample"
+            )
         }
         return notes
     }

@@ -55,7 +55,7 @@ struct WaitCommand: AsyncParsableCommand {
         }
         let last = result.progress
         if last.watches > 0 {
-            let subject = last.watches == 1 ? "1 watch is" : "\(HumanText.count(last.watches)) watches are"
+            let subject = HumanText.count(last.watches, "watch is", "watches are")
             Output.message("note: \(subject) running: more jobs may arrive (node watch ls)")
         }
         if last.watches == 0, last.done + last.failed + last.cancelled == 0 {

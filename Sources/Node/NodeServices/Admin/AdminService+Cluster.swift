@@ -6,6 +6,7 @@ import GRPCCore
 import Membership
 import NodeCluster
 import NodeSupport
+import Results
 import SystemSupport
 import Transport
 import Wire
@@ -102,7 +103,8 @@ extension AdminService {
         guard missing.isEmpty else {
             throw OperationError.refused(
                 "keys-unreachable",
-                "\(missing.count) members cannot be reached: \(missing.prefix(5).joined(separator: ", ")); nothing was changed",
+                "\(HumanText.count(missing.count, "member")) cannot be reached: "
+                    + "\(missing.prefix(5).joined(separator: ", ")); nothing was changed",
                 hint:
                     "restart or drain them (`node drain`), or use --force and copy the new key file to them")
         }

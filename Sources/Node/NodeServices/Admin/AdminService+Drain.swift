@@ -10,6 +10,7 @@ import Membership
 import NodeCore
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import Wire
 
@@ -195,7 +196,8 @@ extension AdminService {
             guard left.total > 0 else { return nil }
             return OperationError.refused(
                 "last-node",
-                "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
+                "this is the last node: \(HumanText.count(left.pending, "job")) and "
+                    + "\(HumanText.count(left.total - left.pending, "result")) exist only on this node",
                 hint: "export them and use --force, or use `node stop` to keep them on this disk")
         }
         if let problem = try await LocalSinks(questions).unshared() { return LocalSinks.refusal(problem) }
@@ -216,7 +218,8 @@ extension AdminService {
         guard remaining < facts.replicas, !request.allowFewerReplicas else { return nil }
         return OperationError.refused(
             "too-few-nodes",
-            "\(Self.nodeCount(remaining)) would remain, fewer than the replication factor of \(facts.replicas)",
+            "\(HumanText.count(remaining, "node")) would remain, fewer than the replication factor of "
+                + "\(facts.replicas)",
             hint: "add a node first, or use --allow-fewer-replicas")
     }
 
@@ -268,7 +271,7 @@ extension AdminService {
     func remainderText(_ remaining: Int) -> String {
         let shortage =
             (1..<facts.replicas).contains(remaining) ? ", fewer than the \(facts.replicas) replicas wanted" : ""
-        return "\(Self.nodeCount(remaining)) would remain\(shortage)"
+        return "\(HumanText.count(remaining, "node")) would remain\(shortage)"
     }
 
     /// What `--dry-run` says.
@@ -451,9 +454,11 @@ extension AdminService {
         -> String
     {
         guard progress.message != uncounted || verdict.isProved else { return "\(uncounted); NOT safe to terminate" }
-        var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results exist only on this node"
+        var left =
+            "\(HumanText.count(progress.jobsLeft, "job")) and "
+            + "\(HumanText.count(progress.resultsLeft, "result")) exist only on this node"
         if progress.filesLeft > 0 {
-            left += progress.filesLeft == 1 ? ", 1 file is" : ", \(progress.filesLeft) files are"
+            left += ", " + HumanText.count(progress.filesLeft, "file is", "files are")
             left += files.missingCount > 0 ? " on no other node" : " readable only on this node"
             let named = progress.files.prefix(namedFileCount).map { SourceReference(bytes: Array($0)).text }
             let rest = Int(clamping: progress.filesLeft) - named.count

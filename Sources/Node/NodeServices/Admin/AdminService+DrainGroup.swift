@@ -7,6 +7,7 @@ import Membership
 import NodeCluster
 import NodeCore
 import NodeSupport
+import Results
 import Synchronization
 import Transport
 import Wire
@@ -82,7 +83,7 @@ extension AdminService {
         let failed = outcomes.filter { $0.last.exitCode != 0 }
         if drainRequest.detach { for outcome in failed { try await write(outcome.last) } }
         let isLeaving = !drainRequest.restart && !drainRequest.cancel && !drainRequest.detach
-        let count = Self.nodeCount(outcomes.count)
+        let count = HumanText.count(outcomes.count, "node")
         let failureCode: UInt32 = outcomes.allSatisfy { $0.last.exitCode == 3 } ? 3 : 2
         if isLeaving {
             let verdict = Verdict(GroupClaim(membership: await own.membership(), nodes: Self.finding(outcomes)))
@@ -135,7 +136,7 @@ extension AdminService {
         _ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets, remaining: Int
     ) async throws -> Ocr_V1_DrainProgress {
         if drainRequest.restart {
-            let text = "\(Self.nodeCount(targets.count)) would stop and keep their data"
+            let text = "\(HumanText.count(targets.count, "node")) would stop and keep their data"
             return Self.verdict(text, exitCode: 0, remaining: remaining)
         }
         // Each node proves only that some other node has its records, and that one may be leaving too.
@@ -226,7 +227,7 @@ extension AdminService {
     {
         var progress = Ocr_V1_DrainProgress()
         progress.phase = "announcing"
-        progress.message = "\(drainRequest.restart ? "stopping" : "draining") \(nodeCount(targets.count))"
+        progress.message = "\(drainRequest.restart ? "stopping" : "draining") \(HumanText.count(targets.count, "node"))"
         return progress
     }
 
@@ -242,8 +243,6 @@ extension AdminService {
         progress.remainingNodes = UInt64(remaining)
         return progress
     }
-
-    static func nodeCount(_ count: Int) -> String { count == 1 ? "1 node" : "\(count) nodes" }
 
     static func names(_ outcomes: [DrainOutcome]) -> String {
         let rest = outcomes.count - listedNameCount

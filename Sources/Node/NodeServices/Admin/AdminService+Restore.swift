@@ -70,7 +70,9 @@ extension AdminService {
             }
             guard case .end(let end) = block?.kind,
                 record.count == end.pending &+ end.done &+ end.failed &+ end.cancelled
-            else { throw OperationError("the backup ends after \(record.count) jobs", kind: .incomplete) }
+            else {
+                throw OperationError("the backup ends after \(HumanText.count(record.count, "job"))", kind: .incomplete)
+            }
         } catch {
             record.state = .interrupted
             // In a task of its own: this one may be cancelled.

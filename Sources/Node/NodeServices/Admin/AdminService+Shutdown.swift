@@ -68,7 +68,7 @@ extension AdminService {
         }
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var claim: ShutdownClaim = fleet.state.shutdown
-        var lead = "\(Self.nodeCount(targets.count)) would stop"
+        var lead = "\(HumanText.count(targets.count, "node")) would stop"
         if !request.dryRun {
             var drainRequest = request
             (drainRequest.wholeCluster, drainRequest.restart, drainRequest.force) = (true, true, true)
@@ -79,7 +79,7 @@ extension AdminService {
             guard failed.isEmpty else {
                 return Self.verdict("\(Self.names(failed)) did not confirm the stop; KEEP THE DISKS", exitCode: 2)
             }
-            lead = "\(Self.nodeCount(outcomes.count)) stopped"
+            lead = "\(HumanText.count(outcomes.count, "node")) stopped"
             if Verdict(claim).isProved { await recheck(&claim, fleet, after: outcomes) }
         }
         let verdict = Verdict(claim)
@@ -94,10 +94,10 @@ extension AdminService {
                     + (verdict[.watches].state == .proved ? "" : "; `node watch ls` shows whether one is failing"),
                 exitCode: isStopped ? 0 : request.dryRun && !isUnknown ? 3 : 2)
         }
+        let reason: String =
+            fleet.batches.isEmpty ? "the cluster has no batches" : "all work is complete and every result is in a sink"
         return Self.verdict(
-            "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included"
-                + fleet.exceptions,
-            exitCode: 0, isSafe: true)
+            "\(lead); \(reason): safe to terminate, disks included" + fleet.exceptions, exitCode: 0, isSafe: true)
     }
 
     /// Adds what has happened between the survey and the stop.

@@ -6,6 +6,7 @@ import Coordination
 import Ledger
 import NodeEngine
 import NodeSupport
+import Results
 import SystemSupport
 
 /// Makes them through this node.
@@ -50,7 +51,8 @@ struct ClusterChanges: Sendable {
                 tryCount += 1
                 guard tryCount < Self.admissionTryCount else {
                     throw OperationError(
-                        "no node confirmed \(admission.unanswered) jobs that were restored from the sink",
+                        "no node confirmed "
+                            + "\(HumanText.count(admission.unanswered, "job that was", "jobs that were")) restored from the sink",
                         hint: "check `node status`, then submit again", kind: .incomplete, code: "unanswered")
                 }
             }

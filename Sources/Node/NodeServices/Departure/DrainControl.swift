@@ -11,6 +11,7 @@ import NodeCluster
 import NodeCore
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import Wire
 
@@ -96,7 +97,8 @@ package final class DrainControl: Sendable {
         }
         loop.post(.drain(DrainDirective(mode: begun.parameters.mode, deadline: deadline)))
         if begun.isNew {
-            logger.info("draining within \(deadline), \(remaining) nodes remain\(reason)")
+            logger.info(
+                "draining within \(deadline), \(HumanText.count(remaining, "node remains", "nodes remain"))\(reason)")
             if begun.parameters.mode == .leave {
                 serviceState.note(isDraining: true)
                 Task { await handOverFiles(in: begun.number) }

@@ -216,7 +216,7 @@ extension ClusterQuestions {
     func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
         let (found, missing) = try await known(keys)
         guard missing.isEmpty else {
-            throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
+            throw OperationError("\(HumanText.count(missing.count, "shard")) did not answer", code: "incomplete")
         }
         return Set(keys).subtracting(found)
     }

@@ -11,6 +11,7 @@ import Coordination
 import FoundationEssentials
 import NodeEngine
 import NodeSupport
+import Results
 import SystemSupport
 import Wire
 
@@ -226,7 +227,8 @@ struct RepairRun: Sendable {
         do {
             let survey = try await questions.survey()
             guard survey.choice.unknown.isEmpty else {
-                throw OperationError("\(survey.choice.unknown.count) shards did not answer", code: "incomplete")
+                throw OperationError(
+                    "\(HumanText.count(survey.choice.unknown.count, "shard")) did not answer", code: "incomplete")
             }
             var request = Ocr_V1_PeerExportRequest()
             request.batch = id.name

@@ -11,6 +11,7 @@ import Logging
 import NodeCore
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import SystemSupport
 import Wire
@@ -215,7 +216,7 @@ final class SubmissionTasks: Sendable {
             if record.kind == .repair {
                 var repair = RepairRun(record, batch: key.batch, admissions)
                 let missing = try await repair.run()
-                let text = "\(name) has restored \(repair.restoredCount) jobs"
+                let text = "\(name) has restored \(HumanText.count(repair.restoredCount, "job"))"
                 if missing { logger.warning("\(text); others are still missing") } else { logger.notice("\(text)") }
             } else if record.order != nil {
                 try await admissions.runOrder(record, in: key.batch)

@@ -6,6 +6,7 @@ import FoundationEssentials
 import Ledger
 import NodeEngine
 import NodeSupport
+import Results
 import SystemSupport
 import Wire
 
@@ -33,7 +34,9 @@ extension Admissions {
                 outcome.skippedReason = "\(SourceReference(bytes: Array(last.source)).text): \(last.reason)"
             }
             if progress.unanswered > 0 {
-                outcome.error = "timed out waiting for confirmation of \(progress.unanswered) files; resubmitting them"
+                outcome.error =
+                    "timed out waiting for confirmation of "
+                    + "\(HumanText.count(progress.unanswered, "file")); resubmitting them"
             }
         } catch {
             return WatchSubmission(failure: error)

@@ -5,18 +5,11 @@
 // A sink gets its label before its first PDF, so a lookup that follows the discovery of a PDF never misses it. Nothing is
 // therefore remembered from one chunk to the next.
 
-import ClusterModel
-import Coordination
-import FoundationEssentials
-import Glibc
-import NodeSupport
-import NodeCore
-import ObjectStorage
-import Results
-import Submission
-import Synchronization
-import SystemSupport
-import Wire
+package import ClusterModel
+internal import FoundationEssentials
+internal import Glibc
+internal import Synchronization
+internal import SystemSupport
 
 /// Decides which inputs of one submission are the output of a sink.
 package struct SinkOutputs: Sendable {
@@ -24,14 +17,15 @@ package struct SinkOutputs: Sendable {
     private static let slash: UInt8 = UInt8(ascii: "/")
     /// Labels that are fetched from an object store at the same time.
     private static let lookupConcurrency: Int = 16
+    private static let labelByteLimit: Int = 4 << 20
 
     /// The sources that the user has named; nil if every input was named. Output that is named, or whose folder is, is
     /// wanted.
     let named: [[UInt8]]?
     /// The output folders of the cluster's batches.
-    var known: [[UInt8]] = []
+    package var known: [[UInt8]] = []
     /// That of the batch which takes the inputs. Its files are never wanted.
-    var own: [UInt8]?
+    package var own: [UInt8]?
 
     /// The paths among `named` without symbolic links, once they were needed.
     private let resolvedNames = ResolvedNames()
@@ -41,7 +35,7 @@ package struct SinkOutputs: Sendable {
     package init(named: [[UInt8]]?) { self.named = named }
 
     /// The output folder of a batch; nil if it has none.
-    static func folder(of batch: Batch) -> [UInt8]? {
+    package static func folder(of batch: Batch) -> [UInt8]? {
         guard let sink = batch.sink, batch.profile.outputs.contains(.pdfLayer) else { return nil }
         return Array("\(sink)/\(batch.id.name)".utf8) + folderName
     }
@@ -58,11 +52,12 @@ package struct SinkOutputs: Sendable {
 
     /// Beside the label of a batch without PDFs, a folder of that name is the user's own.
     private static func deliversPDFs(label json: [UInt8]) -> Bool {
-        SinkLabel(json: json)?.outputs.contains(Profile.Output.pdfLayer.rawValue) == true
+        let label: SinkLabel? = try? JSONDecoder().decode(SinkLabel.self, from: Data(json))
+        return label?.outputs.contains(Profile.Output.pdfLayer.rawValue) == true
     }
 
     /// False for a file that is named like another kind of image.
-    static func mayBePDF(_ source: [UInt8]) -> Bool {
+    package static func mayBePDF(_ source: [UInt8]) -> Bool {
         String(decoding: source.suffix(4), as: UTF8.self).lowercased() == ".pdf"
             || !ImageFormat.hasExtension(RawPath.name(of: source))
     }
@@ -115,7 +110,7 @@ package struct SinkOutputs: Sendable {
         var status = stat()
         // Opening a FIFO of that name would block.
         guard let text = String(validating: path, as: UTF8.self), stat(text, &status) == 0,
-            status.st_mode & S_IFMT == S_IFREG, let json = try? Files.read(text, upTo: SinkLabel.byteLimit)
+            status.st_mode & S_IFMT == S_IFREG, let json = try? Files.read(text, upTo: labelByteLimit)
         else { return false }
         return deliversPDFs(label: json)
     }
@@ -125,7 +120,7 @@ package struct SinkOutputs: Sendable {
     /// Those of some objects that are to be left out.
     ///
     /// - Parameter label: the contents of a small object; nil if there is none.
-    func excluded(objects: [[UInt8]], label: @escaping @Sendable (SourceReference) async throws -> [UInt8]?)
+    package func excluded(objects: [[UInt8]], label: @escaping @Sendable (SourceReference) async throws -> [UInt8]?)
         async throws -> Set<[UInt8]>
     {
         let files: [[UInt8]] = objects.filter(Self.mayBePDF)
@@ -139,81 +134,4 @@ package struct SinkOutputs: Sendable {
         return Set(
             files.filter { Self.excludes($0, folders: folders, own: Set([own].compactMap(\.self)), named: named) })
     }
-}
-
-extension BatchSinks {
-    /// Refuses a new batch whose output folder has files of the user. Every submission would skip them.
-    func refuseScansInOutputFolder(of draft: BatchDraft) async throws {
-        guard let sink = draft.sink, draft.profile.outputs.contains(.pdfLayer)
-        else { return }
-        try await using(sink) { root in
-            let storage: any SinkStorage = try root.child(draft.name)
-            guard try await storage.child("pdf").hasEntries(), try await storage.intactLabel() == nil,
-                try await storage.listing(nil) == SinkListing()
-            else { return }
-            throw OperationError.refused(
-                "sink-taken", "\(storage.text)/pdf is where this batch would write its PDFs, but it has other files",
-                hint: "submit to another --batch or --sink, or move them")
-        }
-    }
-}
-
-extension Admissions {
-    /// The sources of those entries that are the output of a sink, and are not wanted.
-    func sinkOutputs(among entries: [Ocr_V1_SubmitEntry], for batch: Batch, _ header: Ocr_V1_SubmitHeader) async throws
-        -> Set<[UInt8]>
-    {
-        var sources: [[UInt8]] = []
-        // Neighbours mostly share their extension, and judging it would take a fifteenth of a submission's time.
-        var imageEnding: ArraySlice<UInt8>?
-        for index in entries.indices where !entries[index].hasFailure {
-            let source: [UInt8] = Array(entries[index].source)
-            if let imageEnding, source.suffix(imageEnding.count) == imageEnding { continue }
-            if SinkOutputs.mayBePDF(source) {
-                sources.append(source)
-            } else {
-                imageEnding = source.lastIndex(of: UInt8(ascii: ".")).map { source[$0...] }
-            }
-        }
-        guard !sources.isEmpty else { return [] }
-        let recipe: Ocr_V1_SubmitRecipe = header.recipe
-        let named: [Data] = recipe.sources + header.sources
-        // A command line that is too long to record has named each file.
-        let isEachNamed: Bool = recipe.omitsSources && named.isEmpty && !recipe.readsInput && !header.isFromRemoteCaller
-        var outputs = SinkOutputs(named: isEachNamed ? nil : named.map { Array($0) })
-        outputs.known = try await own.batches(named: nil).compactMap(SinkOutputs.folder(of:))
-        outputs.own = SinkOutputs.folder(of: batch)
-        let objects: Set<[UInt8]> = try await outputs.excluded(
-            objects: sources.filter { SourceReference(bytes: $0).isInBucket }, label: { try await label(at: $0) })
-        // The paths of a remote caller are those of its own machine.
-        let paths: [[UInt8]] = header.isFromRemoteCaller ? [] : sources.filter { SourceReference(bytes: $0).isPath }
-        guard !paths.isEmpty else { return objects }
-        // A queue of its own: a file server that hangs must hold up only this submission.
-        return objects.union(await BlockingQueue("sink-outputs").run { [outputs] in outputs.excluded(paths: paths) })
-    }
-
-    /// The beginning of an object; nil if there is none, or if it is not for this node to read.
-    private func label(at source: SourceReference) async throws -> [UInt8]? {
-        guard S3Location(source) != nil else { return nil }
-        var bytes: [UInt8] = []
-        do throws(StoreError) {
-            let transfer = try stores.transfer(source, expected: nil)
-            _ = try await transfer.open()
-            while bytes.count <= SinkLabel.byteLimit, let piece = try await transfer.next() { bytes += piece }
-        } catch {
-            // Without permission to list the bucket, a missing object is denied too.
-            guard error.kind == .unavailable || error.kind == .cancelled, error.reply?.needsControl != true else {
-                return nil
-            }
-            throw OperationError(
-                "cannot tell whether \(source.text) marks a sink: \(error.text)", hint: "submit again",
-                kind: .unavailable)
-        }
-        return bytes
-    }
-}
-
-extension Ocr_V1_SubmitRejection {
-    /// Whether the input was skipped as the output of a sink. Other inputs that a node rejects become failed jobs.
-    package var isSinkOutput: Bool { reason == SkipReason.sinkOutput }
 }
