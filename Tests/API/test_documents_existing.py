@@ -216,6 +216,22 @@ class ExistingOCRTests(DocumentTest):
             self.assertNotIn("master", json.dumps(row))
             self.assertIn("left out: 1", row["remark"])
 
+    def test_an_erased_word_is_left_out_of_a_line_without_word_boxes(self) -> None:
+        erased = {"harbour": (0, 1), "quarter,": (1, 5), "together": (2, 0)}
+        boxes = [words(unit=72)[line][word][1] for line, word in erased.values()]
+        patches = " ".join(f"1 g {a - 1} {71 - d} {c - a + 2} {d - b + 2} re f" for a, b, c, d in boxes)
+        self.write("in/0.png", scan(patches))
+        self.write("in/0.xml", page(words()))
+        # A wide space, and a word that is too pale to be read.
+        spaced = [line.replace(" its ", "        its ") for line in LINES]
+        self.write("in/1.png", png(document([line.replace("cargo", ") Tj 0.7 g (cargo") for line in spaced]), 200))
+        self.write("in/1.xml", page(words(spaced)))
+        redacted, whole = self.rows("in")
+        expected = [text for line in words() for text, _ in line]
+        self.assertEqual(redacted["text"].split(), [text for text in expected if text not in erased])
+        self.assertIn("left out: 3", redacted["remark"])
+        self.assertEqual((whole["text"].split(), whole.get("remark")), (expected, None))
+
     def test_only_a_changed_file_makes_a_run_read_a_page_again(self) -> None:
         self.pairs(alto(words(misread="eo")), None)
         arguments = ["run", "in", "--to", "in/alto", "--format", "text,alto", "--json"]

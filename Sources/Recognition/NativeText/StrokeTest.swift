@@ -26,6 +26,14 @@ package struct StrokeTest {
         /// A bar is darker than this level over this share of a word.
         static let barLevel: Int = 50
         static let barShare: Double = 0.6
+        /// A gap that can have held a word is so many letters wide.
+        static let gapLength: Int = 3
+        /// The levels at which strokes are sought in it, for dark and for pale ink, from a line's ink (0) to its paper (1).
+        static let inkLevels: [Double] = [0.5, 0.75]
+        /// Two readings of a line tell where its words are if they share so much of the new one.
+        static let agreedShare: Double = 0.7
+        /// Of aligning a character with blank paper. It is more than that of a misread one, and less than that of two lost.
+        static let blankCost: Float = 1.5
     }
 
     private struct Measures {
@@ -64,8 +72,7 @@ package struct StrokeTest {
         let box: PageBox = word.box.intersection(sheet)
         guard line.isLevel, box.height >= 1, box.width > box.height, word.text.core.count > 1 else { return false }
         let isBarred: Bool = Rules.crossings[1...3].allSatisfy { share in
-            let row: [Int] = (Int(box.left)..<Int(box.right)).map { grey($0, Int(box.top + share * box.height)) }
-            let longest = Double(row.split { $0 > Rules.barLevel }.map(\.count).max() ?? 0)
+            let longest = Double(row(of: box, at: share).split { $0 > Rules.barLevel }.map(\.count).max() ?? 0)
             return longest >= max(Rules.barShare * box.width, box.height)
         }
         if isBarred, !isNegative { return true }
@@ -73,6 +80,49 @@ package struct StrokeTest {
         // A word that is only spread over its line may fall into a gap.
         let pitches: [Double] = line.words.map { $0.box.width / Double($0.text.count) }
         return pitches.contains { abs($0 - pitches[0]) > 1 } || line.words.allSatisfy { measure($0, line) == nil }
+    }
+
+    /// The indices of the words that fall into gaps without strokes when their line is aligned with a new reading of the
+    /// scan. Unlike `conceals`, it needs no boxes of words. A word that was misread or not read has strokes, and stays.
+    package func erasedWords(of line: Line, beside reading: [Line]) -> [Int] {
+        let box: PageBox = line.box.intersection(sheet)
+        // The box of a skewed line has parts of its neighbours in its corners.
+        let found: [Word] = reading.map { $0.words.filter { box.contains(middleOf: $0.box) } }
+            .filter { abs(PageBox(around: $0.map(\.box)).middle.y - box.middle.y) < box.height / 4 }
+            .joined().sorted { $0.box.left < $1.box.left }
+        let (boxes, length) = (found.map { $0.box.intersection(sheet) }, found.reduce(0) { $0 + $1.text.count })
+        let levels: [Int] = boxes.flatMap { row(of: $0, at: 0.5) }
+        guard line.isLevel, let ink = levels.min(), let paper = levels.max() else { return [] }
+        let pitch: Double = max(Double(levels.count) / Double(max(length, 1)), 1)
+        var (start, end): (PageBox, PageBox) = (box, box)
+        (start.right, end.left) = (box.left, box.right)
+        // Nil stands for a character's width of blank paper, or of a bar.
+        let gaps: [[Character?]] = zip([start] + boxes, boxes + [end]).map { before, after in
+            var gap: PageBox = before.union(after)
+            (gap.left, gap.right) = (before.right + pitch / 2, after.left - pitch / 2)
+            guard case let count = Int(gap.width / pitch) + 1, count >= Rules.gapLength else { return [" "] }
+            let hasStrokes: Bool = Rules.crossings.map { row(of: gap, at: $0) }.contains { row in
+                Rules.inkLevels.contains { share in
+                    let isInk: [Bool] = row.map { Double($0 - ink) <= share * Double(paper - ink) }
+                    return zip(isInk, isInk.dropFirst()).count(where: !=) > 2
+                }
+            }
+            return Array(repeating: hasStrokes ? " " : nil, count: count)
+        }
+        var pieces: [[Character?]] = [gaps[0]] + zip(found, gaps.dropFirst()).flatMap { [$0.text.map { $0 }, $1] }
+        if line.words.count(where: \.isRightToLeft).isMost(of: line.words.count) { pieces.reverse() }
+        let old: [Character] = line.words.flatMap { word -> [Character] in Array(word.text) + [" "] }
+        let new: [Character?] = Array(pieces.joined())
+        var aligned: ArraySlice<Character?> = Alignment.partners(old.count, new.count) {
+            new[$1] == nil ? Rules.blankCost : old[$0] == new[$1] ? 0 : 1
+        }.map { (partner: Int?) -> Character? in if let partner { new[partner] } else { " " } }[...]
+        let agreedCount: Int = zip(old, aligned).count { $0.0 != " " && $0.0 == $0.1 }
+        guard Double(agreedCount) >= Rules.agreedShare * Double(length) else { return [] }
+        return line.words.indices.filter { index in
+            let text: String = line.words[index].text
+            defer { aligned = aligned.dropFirst(text.count + 1) }
+            return text.core.count > 1 && aligned.prefix(text.count).count { $0 == nil }.isMost(of: text.count)
+        }
     }
 
     /// Whether most strokes of the scan lie outside some lines, so that they cannot be all of its text.
@@ -100,6 +150,11 @@ package struct StrokeTest {
             }
         }
         return (inside, outside)
+    }
+
+    /// The levels along a box, at a share of its height from its top.
+    private func row(of box: PageBox, at share: Double) -> [Int] {
+        stride(from: Int(box.left), to: Int(box.right), by: 1).map { grey($0, Int(box.top + share * box.height)) }
     }
 
     /// Nil where the box is even.

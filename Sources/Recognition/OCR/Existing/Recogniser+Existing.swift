@@ -63,12 +63,14 @@ extension Recogniser {
             scanned.page.words.isEmpty && old.regions.isEmpty
             ? scanned.notes.estimate : ErrorEstimate(rate: comparison.oldErrorRate, cause: .existingText)
         if let shown, !comparison.isMisplaced {
+            let (kept, erasedCount) = pixels.withoutConcealedWords(shown.page, beside: scanned.page.lines, map: toScan)
+            lostCount += erasedCount
             let findings: PageFindings? = scanned.findings.map { PageFindings(language: $0.language) }
-            read = ReadPage(existing: shown.page, sheet.geometry, layer: layer, findings: findings, notes: notes)
+            read = ReadPage(existing: kept, sheet.geometry, layer: layer, findings: findings, notes: notes)
         } else {
             // It is of another scan or another cut of the same page.
             old.locate(on: scanned.page)
-            (scanned.page, lostCount) = pixels.withoutConcealedWords(old)
+            (scanned.page, lostCount) = pixels.withoutConcealedWords(old, beside: scanned.page.lines)
             scanned.notes = notes
             read = scanned.read(layer: layer)
             read.result.notes.textOrigin = .existing
@@ -108,11 +110,16 @@ extension PageLayer {
 
 extension DecodedPage {
     /// A page without the words that were blacked out or erased after its OCR was made.
-    fileprivate func withoutConcealedWords(_ page: Page) -> (page: Page, lostCount: Int) {
+    /// If a `map` leads from the page to these pixels, only their new `reading` is evidence, and not the words' boxes.
+    fileprivate func withoutConcealedWords(_ page: Page, beside reading: [Line] = [], map: PageMap? = nil)
+        -> (page: Page, lostCount: Int)
+    {
         withStrokeTest(of: page.lines) { test in
             var (shown, lostCount): (Page, Int) = (page, 0)
             shown.changeLines { line in
-                let words: [Word] = line.words.filter { [line] in !test.conceals($0, in: line) }
+                var lost: [Int] = test.erasedWords(of: line.mapped(map ?? .identity), beside: reading)
+                if map == nil { lost += line.words.indices.filter { test.conceals(line.words[$0], in: line) } }
+                let words: [Word] = line.words.indices.filter { !lost.contains($0) }.map { line.words[$0] }
                 (lostCount, line.words) = (lostCount + line.words.count - words.count, words)
             }
             if lostCount > 0 { shown.tidy() }
