@@ -144,6 +144,22 @@ class RemarkTests(DocumentTest):
         (row,) = self.rows(self.write("in.zip", archive(members)), "--outputs", "pdf")
         self.assertRegex(row["remark"], "not copied.*deed.pdf")
 
+    def test_a_joined_pdf_warns_of_lost_bookmarks(self) -> None:
+        outline = (b"<</First 6 0 R/Last 6 0 R/Count 1>>", b"<</Title(One)/Parent 5 0 R/Dest[3 0 R/Fit]>>")
+        self.write("book/1.pdf", typeset("anchor"))
+        for objects, is_lost in (((b"<</Count 0>>",), False), (outline, True)):
+            self.write("book/2.pdf", pdf("BT /F 14 Tf 12 40 Td (barrel) Tj ET", *objects, catalog="/Outlines 5 0 R"))
+            said = self.ocr("run", "book", "--join", "folder", "--to", f"out{is_lost}", "--format", "pdf").stderr
+            self.assertEqual("bookmarks are not copied" in said, is_lost, said)
+
+    def test_whoever_writes_a_pdf_is_told_that_it_still_has_covered_words(self) -> None:
+        self.write("in/covered.pdf", pdf("BT /F 12 Tf 12 40 Td (Paid to Miller) Tj ET 51 35 31 16 re f"))
+        self.write("in/open.pdf", typeset("anchor"))
+        self.rows("in", "--outputs", "pdf-layer")
+        said = self.ocr("export", *self.batch, "--format", "pdf", "-o", "out").stderr
+        self.assertRegex(said, "covered.pdf.*still contains covered.*page 1")
+        self.assertEqual(said.count("still contains"), 1)
+
     def test_the_sink_has_the_warnings_about_its_pdfs(self) -> None:
         sink = self.folder / "sink"
         sink.mkdir()

@@ -47,6 +47,15 @@ bool pdf_contents_is_portfolio(pdf_contents *contents) {
     }
 }
 
+bool pdf_contents_has_bookmarks(pdf_contents *contents) {
+    try {
+        auto outline = contents->document.getRoot().getKey("/Outlines");
+        return outline.isDictionary() && outline.getKey("/First").isDictionary();
+    } catch (...) {
+        return false;
+    }
+}
+
 pdf_xfa pdf_contents_xfa(pdf_contents *contents) {
     try {
         auto root = contents->document.getRoot(), form = root.getKey("/AcroForm"), needs = root.getKey("/NeedsRendering");

@@ -147,6 +147,8 @@ const uint8_t *pdf_contents_picture(
 int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacity);
 /// Whether its pages are only the cover of those files.
 bool pdf_contents_is_portfolio(pdf_contents *contents);
+/// Whether its outline has an entry.
+bool pdf_contents_has_bookmarks(pdf_contents *contents);
 
 /// A static XFA form has its contents on its pages too. The pages of a dynamic one are a placeholder.
 typedef enum pdf_xfa { PDF_XFA_NONE, PDF_XFA_STATIC, PDF_XFA_DYNAMIC } pdf_xfa;

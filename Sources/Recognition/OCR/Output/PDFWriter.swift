@@ -104,6 +104,7 @@ extension PDFDocument {
         return contents
     }
 
+    var hasBookmarks: Bool { contents.map(pdf_contents_has_bookmarks) ?? false }
     var isSigned: Bool { contents.map(pdf_contents_is_signed) ?? false }
     var isArchival: Bool { contents.map(pdf_contents_is_archival) ?? false }
 

@@ -4,6 +4,7 @@
 
 import CImages
 import ClusterModel
+import NativeText
 import PageFormats
 
 /// Puts one document together. Parses the originals: use it inside the sandbox only.
@@ -29,6 +30,7 @@ package final class SearchablePDF {
     private var rendersPages: Bool = false
     /// Pages that keep hidden text which their layer was to replace.
     private var keptCount: Int = 0
+    private var hasCoveredText: Bool = false
     /// The pages of the files that were added before the current one.
     private var addedCount: Int = 0
     /// What the user should know about the document.
@@ -141,6 +143,12 @@ package final class SearchablePDF {
 
     /// - Parameter page: its number in the result, which may join several documents.
     private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument, page: Int) throws(Failure) {
+        if !hasCoveredText, let drawn = try? PDFPage(number, of: document, limits: limits),
+            drawn.text.counts.concealed > 0
+        {
+            hasCoveredText = true
+            warn("the PDF still contains covered or invisible words, first on page \(page): OCR does not redact it")
+        }
         guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
         keptCount += 1
         let pages: String = keptCount <= Self.namedPageLimit ? "page \(page) keeps its" : "further pages keep their"
@@ -177,6 +185,7 @@ package final class SearchablePDF {
                 if number == 1, let names = document.attachments?.names {
                     warn("a PDF's attachments are not copied with its pages: \(names)")
                 }
+                if number == 1, document.hasBookmarks { warn("a PDF's bookmarks are not copied with its pages") }
                 // A file that qpdf cannot read is rendered.
                 if !rendersPages, try fits(page: number, of: document, in: byteLimit),
                     (try? add(layer, toPage: number, of: document, page: addedCount + page)) != nil

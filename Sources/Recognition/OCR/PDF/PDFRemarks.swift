@@ -59,7 +59,10 @@ struct PDFRemarks {
             ("words of its OCR layer that were read differently (see --existing-text)", sum(\.differing)),
             ("words taken unchecked from its OCR layer", sum(\.added)),
             ("readings replaced by a word of its OCR layer", sum(\.corrected)),
-            ("words left out as covered, clipped or too faint", text.concealed + sum(\.concealed)),
+            (
+                "words still in the PDF, but left out as covered, clipped or too faint",
+                text.concealed + sum(\.concealed)
+            ),
             ("words corrected by recognition, because it contradicts their font", text.corrected),
             ("words with a glyph that has neither a character nor a reading", text.unmapped),
             ("words extracted unchecked, because no model of --language reads their script", text.unchecked),
