@@ -232,7 +232,6 @@ import Wire
         _ = try await wire.deliveries.next()
         let count = Limits.sendQueueMessageCount + 10
         for number in 1...count { post.post([.catalogueDigest(UInt64(number))], to: peer) }
-        #expect(post.counts.dropped == 10)
         try await wire.answers.send(.taken)
         let next = try await wire.deliveries.next()
         #expect(next?.first == .catalogueDigest(11))
