@@ -6,7 +6,7 @@ of the `console` blocks in README.md and in the guides are also run, one shell p
 They run as typed, except that each fixed loopback port is replaced by a free one. Every line of output that a page
 shows must occur in the real output, in order. Numbers and spacing may differ, and `…` stands for any text.
 
-Tests/Manual/NAME.sh prepares what the page NAME.md expects to exist. --show prints the real output.
+Tests/Manual/NAME.sh prepares what the page of that name expects to exist. --show prints the real output.
 
 Nothing leaves this machine: AWS is moto on loopback, and a local node stands in for the instances.
 """

@@ -95,7 +95,9 @@ struct ReleasedFormatTests {
         let (sink, added) = (release.path + "/sink", release.path + "/added.pbm")
         try (Data("P4\n32 32\n".utf8) + Data(count: 128)).write(to: URL(fileURLWithPath: added))
         let node = try RunningNode()
-        let submitted = node.command("submit", added, "--batch", "sunk", "--sink", sink)
+        // The tests' default is `plain`, as it was for the earlier releases.
+        let options = name == "0.5.0" ? ["--quality", "auto"] : []
+        let submitted = node.command(["submit", added, "--batch", "sunk", "--sink", sink] + options)
         try #require(submitted.exitCode == 0, "\(submitted.errors)")
         try #require(node.command("wait", "--timeout", "300s").exitCode == 0, "\(node.log)")
         let shown = node.command(
