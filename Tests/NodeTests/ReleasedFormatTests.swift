@@ -66,8 +66,8 @@ struct ReleasedFormatTests {
         #expect(try release.output("sqlite3", ledger, "PRAGMA user_version") == "\(schema)\n")
         let node = try RunningNode(workers: 1, flags: Self.flags) { try release.restore(to: $0) }
         #expect(node.command("search", "petition").output.contains("[Petition]"))
-        // It waits until the index has been rebuilt.
-        let near = node.command("search", "petltian~")
+        // It waits until the index has been rebuilt. With a page model, a bare `~` skips words that were read with certainty.
+        let near = node.command("search", schema < 13 ? "petltian~" : "petltian~2")
         #expect(near.exitCode == 0 && near.output.contains("[Petition]"), "\(near.errors)")
         try release.expect(node.command("export", "--batch", "letters"), matches: "letters.jsonl")
         if schema > 6 {
