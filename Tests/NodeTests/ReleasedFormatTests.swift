@@ -40,8 +40,11 @@ private final class Release {
         let recorded = CommandResult(exitCode: 0, output: try text(name), errors: "").lines
         #expect(export.exitCode == 0, "\(export.errors)")
         #expect(recorded.count == 3 && export.lines.count == 3)
+        func json(_ value: Any) throws -> String {
+            String(decoding: try JSONSerialization.data(withJSONObject: [value], options: .sortedKeys), as: UTF8.self)
+        }
         for (old, new) in zip(recorded, export.lines) {
-            for (key, value) in old { #expect(new[key].map { "\($0)" } == "\(value)", "\(key)") }
+            for (key, value) in old { #expect(try new[key].map(json) == json(value), "\(key)") }
         }
     }
 }
