@@ -1,9 +1,12 @@
-"""What identifies a remote source: its version, its content and its folder."""
+"""What identifies a source: its version, its content and its folder."""
 
 from __future__ import annotations
 
 import hashlib
+import io
 import json
+import os
+import zipfile
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
@@ -187,3 +190,33 @@ class VersionTests(DocumentTest):
             canvases.append({"type": "Canvas", "items": [{"items": [{"body": body}]}]})
         manifest = {"@context": "http://iiif.io/api/presentation/3/context.json", "type": "Manifest", "items": canvases}
         self.assertEqual(self.words(self.write("book.json", json.dumps(manifest).encode())), ["anchor", "barrel"])
+
+
+class ChangedFileTests(DocumentTest):
+    @staticmethod
+    def book(word: str) -> bytes:
+        """Enough pages to be split. Its size does not depend on the word."""
+        file = io.BytesIO()
+        with zipfile.ZipFile(file, "w") as written:
+            for number in range(9):
+                written.writestr(f"{number}.png", image(word).ljust(50_000, b"\0"))
+        return file.getvalue()
+
+    def test_a_file_that_was_replaced_while_its_job_waited_is_read_again_when_it_is_put_back(self) -> None:
+        def put(word: str, seconds: int) -> None:
+            files = {"a.png": image(word), "b.png": image(word).ljust(50_000, b"\0"), "c.zip": self.book(word)}
+            for name, content in files.items():
+                os.utime(self.write(f"in/{name}", content), (seconds, seconds))
+
+        def words() -> list[str]:
+            return [word for row in self.rows("in") for word in words_in(row["text"] or "")]
+
+        put("anchor", 2_000)
+        self.ocr("pause")
+        self.ocr("submit", "in", *self.batch)
+        put("barrel", 1_000)
+        self.ocr("resume")
+        self.ocr("wait", *self.batch)
+        put("anchor", 2_000)
+        self.assertEqual(words(), ["anchor"] * 11)
+        self.assertEqual(json.loads(self.ocr("submit", "in", *self.batch, "--json").stdout)["known"], 3)

@@ -17,6 +17,8 @@ struct Claim: Hashable, Sendable {
     var cohorts = CohortRange.any
     /// Whether its batch was removed meanwhile. A merge of clusters may have brought another of the same identity since.
     var wasRemoved: Bool = false
+    /// The version of the file that its slot has found, if that is not the submitted one.
+    var foundVersion: SourceFingerprint?
 }
 
 /// A committed attempt mark whose attempt never began.

@@ -60,6 +60,15 @@ extension Coordinator {
         return MergeEffect(old: effect.old, new: returned.new, position: returned.position)
     }
 
+    /// Whether a job may be a rerun of a version of its file that has a result. Only its replicas can rule that out.
+    ///
+    /// - Parameter own: its record in this node's ledger.
+    func mayReturnToEarlierResult(_ job: Record, own: Record?, ledger: some Ledger) throws(LedgerError) -> Bool {
+        guard !job.epoch.isMultiple(of: Limits.epochBlockSize) else { return false }
+        guard own?.epoch == job.epoch else { return true }
+        return try ledger.earlierResult(job.key) != nil
+    }
+
     /// The later result counts, and of two copies of one result the one that has its text.
     private func prefers(_ offered: EarlierResult, to kept: EarlierResult) -> Bool {
         kept.epoch < offered.epoch

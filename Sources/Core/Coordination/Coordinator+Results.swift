@@ -49,6 +49,13 @@ extension Coordinator {
             if Record.diverges(before, current) {
                 step.report(.diverged(current.key, current.specification.source))
             }
+            if let version = claim?.foundVersion, claim?.epoch == current.epoch, batch.improves == nil,
+                try !mayReturnToEarlierResult(current, own: own, ledger: step.ledger)
+            {
+                // Otherwise the submitted file would pass for recognised if it were put back.
+                current.specification.fingerprint = version
+                current.epoch = NextEpoch.sameResult(after: current.epoch)
+            }
             try store(current, result: result, inBatch: true, in: &step)
             counters.done += 1
             leases[current.key] = nil

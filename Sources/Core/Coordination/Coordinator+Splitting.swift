@@ -50,6 +50,9 @@ extension Coordinator {
     private func part(of parent: Assignment, _ pages: PageRange, isBeyondEnd: Bool = false) -> Submission {
         var specification = parent.specification
         specification.pages = pages
+        if let claim = claims[parent.key], claim.epoch == parent.epoch, let version = claim.foundVersion {
+            specification.fingerprint = version
+        }
         return Submission(
             key: configuration.makeKey(specification.batch, specification.source, pages), specification: specification,
             fileEpoch: parent.epoch, isBeyondEnd: isBeyondEnd)

@@ -221,6 +221,8 @@ package struct Coordinator: Sendable {
         case .cancelDrain: cancelDrain(in: &step)
         case .abilities(let abilities): configuration.abilities = abilities
         case .setStealing(let isStealing): setStealing(isStealing, at: step.now)
+        case .found(let assignment, let version):
+            if claims[assignment.key]?.epoch == assignment.epoch { claims[assignment.key]?.foundVersion = version }
         case .counted(let assignment, let pageCount):
             try split(assignment, pageCount: pageCount, in: &step)
         case .finished(let slot, let assignment, let outcome):

@@ -159,6 +159,8 @@ package enum CoordinatorInput: Hashable, Sendable {
     case abilities(NodeAbilities)
 
     // MARK: From slots
+    /// A slot reads another version of a job's file than was submitted.
+    case found(Assignment, version: SourceFingerprint)
     /// The file of a job that a slot has begun has so many pages: more than one job is to cover.
     case counted(Assignment, pageCount: Int)
     case finished(SlotIndex, Assignment, WorkOutcome)

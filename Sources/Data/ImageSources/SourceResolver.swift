@@ -70,6 +70,17 @@ package final class ResolvedSource: Sendable {
             || assignment.epoch > 0 && modifiedNanoseconds.map { $0 != submitted.modifiedNanoseconds } == true
     }
 
+    /// The version that the file of a submitted job has now; nil if it is the submitted one, or unknown.
+    package func otherVersion(than job: JobSpecification) -> SourceFingerprint? {
+        guard let submitted = job.fingerprint, job.pages == .all, job.source.isPath, !job.isUpload else { return nil }
+        // A file may have been overwritten since it was opened ahead of its job.
+        let present: SourceFingerprint? =
+            way == .local || way == .shared
+            ? FileFacts(of: descriptor)?.fingerprint
+            : modifiedNanoseconds.map { SourceFingerprint(byteCount: byteCount, modifiedNanoseconds: $0) }
+        return present == submitted ? nil : present
+    }
+
     /// Of a larger file a job reads only some pages.
     private static let cachedByteCount: Int64 = 4 << 20
     private static let readAheadByteCount: Int64 = 64 << 20

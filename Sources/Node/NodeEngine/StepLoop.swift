@@ -295,7 +295,7 @@ package final class StepLoop: Sendable {
         case .setStealing(let isStealing): shared.withLock { $0.isStealing = isStealing }
         case .openBatch, .submit, .operate, .pause, .resume, .setClusterPaused, .removeBatch, .startWatches,
             .stopWatches, .claimWatch, .counted, .delivered, .takeOverFiles, .announce, .synchronise,
-            .finished, .fetched, .prove, .stop, .loads, .message, .abilities:
+            .finished, .fetched, .prove, .stop, .loads, .message, .abilities, .found:
             break
         }
     }
@@ -351,7 +351,7 @@ package final class StepLoop: Sendable {
         case .claimWatch, .synchronise: return true
         // What is where can be told without writing.
         case .prove, .fetched, .finished, .counted, .drain, .cancelDrain, .setStealing, .stop, .members, .loads,
-            .message, .abilities:
+            .message, .abilities, .found:
             return false
         }
         let (reply, error) = shared.withLock { ($0.replies.removeValue(forKey: request), $0.failing) }

@@ -39,6 +39,7 @@ extension TraceHash {
         case .cancelDrain: add(109)
         case .abilities: add(UInt64(199) << 32)
         case .setStealing(let isStealing): add(112 << 32 | (isStealing ? 1 : 0))
+        case .found(_, let version): add(version.version)
         case .counted(let assignment, let pageCount):
             add(113 << 32 | UInt64(clamping: pageCount))
             add(assignment.key)

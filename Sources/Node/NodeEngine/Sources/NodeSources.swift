@@ -80,11 +80,13 @@ package struct NodeSources: Sendable {
             if assignment.profile.outputs.contains(.pdfLayer) {
                 resolver.kept.keep(source, for: assignment.specification, key: assignment.key)
             }
+            let version: SourceFingerprint? = source.otherVersion(than: assignment.specification)
+            if let version { loop.post(.found(assignment, version: version)) }
             let hasChanged: Bool = source.hasChanged(for: assignment)
             let opened = source.opened(for: assignment, hasChanged: hasChanged)
             return switch deduplicator?.answer(assignment) ?? .recognise {
             case .recognise: .success(opened)
-            case .reused where hasChanged: .success(opened)
+            case .reused where hasChanged || version != nil && !source.file.isUnchanged: .success(opened)
             case .reused(let result): .success(OpenedSource(answer: result))
             case .givenBack:
                 .failure(Failure(.sourceUnreachable, "the job was released before it started"))
