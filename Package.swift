@@ -352,9 +352,10 @@ let package = Package(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                Adaptation CloudMetadata ClusterConfiguration ClusterModel Dashboard ImageSources Ledger NodeCluster
-                NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage PageFormats PageModel Readers Reports
-                ResultDatabases Results SearchWords Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                Adaptation CloudMetadata ClusterConfiguration ClusterModel Coordination Dashboard ImageSources Ledger
+                NodeCluster NodeEngine NodeServices NodeSupport OCR OCRClient ObjectStorage PageFormats PageModel
+                Readers Reports ResultDatabases Results SearchWords Submission SystemPackage SystemSupport Transport
+                Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/Backups",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import unittest
 from pathlib import Path
@@ -103,6 +104,46 @@ class Corrections(unittest.TestCase):
         ran = self.correct(folder)
         self.assertRegex(ran.stderr, r"^error: \S*b.png.txt: its scan has been read again")
         self.assertEqual((ran.returncode, ["corrections" in row for row in self.rows()]), (1, [False, False]))
+
+    def test_a_file_without_its_index_does_not_bring_an_earlier_reading_back(self) -> None:
+        self.submit({"a.png": image("anchor")})
+        copy = self.export("text")[1][0].rename(self.folder / "a.png.txt")
+        edit(copy, "value", "worth")
+        (self.folder / "scans/a.png").write_bytes(image("barrel"))
+        self.node.run("submit", self.folder / "scans", *self.batch)
+        self.node.run("wait", *self.batch)
+        ran = self.correct(copy)
+        self.assertEqual((ran.returncode, self.text()), (1, [FIRST.replace("anchor", "barrel"), SECOND]))
+        self.assertIn("another reading", ran.stderr)
+        folder, files = self.export("text", "new")
+        edit(files[0], "value", "note")
+        self.assertEqual(self.correct(folder).stdout, "1 line corrected on 1 page; 1 file read\n")
+        self.assertEqual(self.correct(copy, "--force").returncode, 0)
+        self.assertEqual(self.text(), [FIRST, SECOND.replace("value", "worth")])
+
+    def test_the_reading_of_another_batch_is_no_correction(self) -> None:
+        self.submit({"a.png": image("anchor")})
+        folder, files = self.export("text")
+        (self.folder / "scans/a.png").write_bytes(image("barrel"))
+        self.batch = ("--batch", "later")
+        self.node.run("submit", self.folder / "scans", *self.batch)
+        self.node.run("wait", *self.batch)
+        self.assertEqual(self.correct(folder).stdout, "0 lines corrected on 0 pages; 1 file read\n")
+        edit(files[0], "value", "worth")
+        self.assertIn("another reading", self.correct(folder).stderr)
+        self.assertEqual(self.text(), [FIRST.replace("anchor", "barrel"), SECOND])
+
+    @unittest.skipUnless(os.environ.get("OCR_LONG"), "it visits a million files")
+    def test_only_usable_files_count_against_the_limit(self) -> None:
+        self.submit({"a.png": image("anchor")})
+        folder, files = self.export("text")
+        edit(files[0], "anchor", "Nowak")
+        (self.folder / "others").mkdir()
+        for number in range(1_000):
+            (self.folder / f"others/{number}.png").touch()
+            (folder / str(number)).symlink_to(self.folder / "others")
+        ran = self.correct(folder)
+        self.assertEqual(ran.stdout, "1 line corrected on 1 page; 1 file read\n", ran.stderr)
 
     def test_unusable_files_are_named_and_the_others_saved(self) -> None:
         self.submit(

@@ -12,6 +12,7 @@ internal import Wire
 /// A done job with its whole result.
 package struct EditableJob: Sendable {
     package let id: String
+    package let epoch: UInt32
     package let result: JobResult
     package let pages: [EditablePage]
 
@@ -19,6 +20,7 @@ package struct EditableJob: Sendable {
     package init?(_ record: ExportRecord) {
         guard let result = record.result, result.isWhole else { return nil }
         (id, self.result, pages) = (record.job, result, result.editablePages(firstPage: record.page ?? 1))
+        epoch = record.epoch
     }
 }
 

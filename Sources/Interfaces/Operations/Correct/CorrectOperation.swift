@@ -53,11 +53,11 @@ extension OperationContext {
 
     /// Blocks.
     private static func list(_ paths: [[UInt8]]) throws -> Listing {
-        var (files, exported, report, entryCount) = (EditedFiles(), ExportedFiles(), CorrectionReport(), 0)
+        var (files, exported, report) = (EditedFiles(), ExportedFiles(), CorrectionReport())
         func visit(_ path: [UInt8], depth: Int) throws {
             let name = SourceReference(bytes: path)
-            entryCount += 1
-            guard depth <= DirectoryWalk.depthLimit, entryCount <= editedFileLimit else {
+            // The problems count too, because a cycle of links ends in one.
+            guard depth <= DirectoryWalk.depthLimit, files.files.count + report.problems.count <= editedFileLimit else {
                 throw OperationError(
                     "there are more than \(editedFileLimit) files, or a cycle of links, at \(name.text)")
             }
@@ -101,7 +101,9 @@ extension OperationContext {
         }
         let isUnedited: Bool = await queue.run { exported.match(file.path) }
         // An export of corrected text may be all that is left of its corrections.
-        if isUnedited, exported.first?.job == match.job, !exported.contains(where: { $0.corrected == true }) {
+        if isUnedited, exported.first?.job == match.job || !isForced,
+            !exported.contains(where: { $0.corrected == true })
+        {
             return CorrectionReport(fileCount: 1)
         }
         let transcription: Transcription = try await queue.run { try Transcription(path: file.path.bytes) }
@@ -116,6 +118,12 @@ extension OperationContext {
             throw OperationError(
                 "its scan has been read again since the export, so your edits cannot be told from the earlier reading",
                 hint: "repeat them in a new export, or add --force to take the whole text of this file")
+        }
+        guard isForced || jobs.allSatisfy(exported.fit) else {
+            throw OperationError(
+                "it may have another reading of its scan than the batch, which cannot be told from your edits",
+                hint: "keep it beside the index.jsonl of an export of this batch, or add --force to take its whole text"
+            )
         }
         let document = EditedDocument(name: file.path.text, transcription: transcription, isForced: isForced)
         return try await document.save(

@@ -2,6 +2,7 @@
 // of a reading that a second pass has replaced since.
 
 import ClusterModel
+import enum Coordination.NextEpoch
 import FoundationEssentials
 import OCRClient
 import Results
@@ -58,6 +59,13 @@ extension [ExportedFiles.Entry] {
             return false
         }
         return RunSelection.checksum(of: path) == prefix
+    }
+
+    /// Whether the file was exported from a job's present reading. If no index tells, the job must have had no other.
+    func fit(_ job: EditableJob) -> Bool {
+        let readings: [String] = compactMap(\.reading)
+        guard readings.isEmpty else { return readings.contains(job.result.readingID) }
+        return !NextEpoch.hasRestarted(job.epoch) && !NextEpoch.isImproved(job.epoch)
     }
 
     /// Whether one of the jobs has been read again since the export.
