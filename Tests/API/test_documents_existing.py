@@ -232,6 +232,20 @@ class ExistingOCRTests(DocumentTest):
         self.assertIn("left out: 3", redacted["remark"])
         self.assertEqual((whole["text"].split(), whole.get("remark")), (expected, None))
 
+    def test_an_erased_initial_and_erased_characters_without_spaces_are_left_out(self) -> None:
+        lines = [LINES[0], "which entered dock B during the quarter,", LINES[2]]
+        boxes = [words(lines, unit=72)[line][word][1] for line, word in ((1, 3), (2, 3))]
+        patches = " ".join(f"1 g {a - 1} {71 - d} {c - a + 2} {d - b + 2} re f" for a, b, c, d in boxes)
+        self.write("in/0.png", png(document(lines, patches), 200))
+        # A kept file is checked against the scan if it names another image.
+        old = page(words(lines)).replace(b"<Page ", b'<Page imageFilename="1.png" ')
+        self.write("in/0.xml", old.replace(b" master ", "山田太郎花子".encode()))
+        [row] = self.rows("in", "--existing-text", "keep")
+        self.assertEqual(origins([row]), [KEPT])
+        expected = ["which entered dock during the quarter,", "together with itsand cargo."]
+        self.assertEqual(row["text"].strip().splitlines()[1:], expected)
+        self.assertIn("left out: 2", row["remark"])
+
     def test_only_a_changed_file_makes_a_run_read_a_page_again(self) -> None:
         self.pairs(alto(words(misread="eo")), None)
         arguments = ["run", "in", "--to", "in/alto", "--format", "text,alto", "--json"]

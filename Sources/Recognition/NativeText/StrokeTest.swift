@@ -26,8 +26,9 @@ package struct StrokeTest {
         /// A bar is darker than this level over this share of a word.
         static let barLevel: Int = 50
         static let barShare: Double = 0.6
-        /// A gap that can have held a word is so many letters wide.
-        static let gapLength: Int = 3
+        /// A gap that can have held a character is so many letters wide, and one that can have held a bar with its ends.
+        static let gapLength: Int = 2
+        static let barredGapLength: Int = 3
         /// The levels at which strokes are sought in it, for dark and for pale ink, from a line's ink (0) to its paper (1).
         static let inkLevels: [Double] = [0.5, 0.75]
         /// Two readings of a line tell where its words are if they share so much of the new one.
@@ -82,9 +83,9 @@ package struct StrokeTest {
         return pitches.contains { abs($0 - pitches[0]) > 1 } || line.words.allSatisfy { measure($0, line) == nil }
     }
 
-    /// The indices of the words that fall into gaps without strokes when their line is aligned with a new reading of the
-    /// scan. Unlike `conceals`, it needs no boxes of words. A word that was misread or not read has strokes, and stays.
-    package func erasedWords(of line: Line, beside reading: [Line]) -> [Int] {
+    /// The text of each word, without what falls into gaps without strokes when its line is aligned with a new reading of
+    /// the scan. Unlike `conceals`, it needs no boxes of words. A word that was misread or not read has strokes, and stays.
+    package func unerasedTexts(of line: Line, beside reading: [Line]) -> [String] {
         let box: PageBox = line.box.intersection(sheet)
         // The box of a skewed line has parts of its neighbours in its corners.
         let found: [Word] = reading.map { $0.words.filter { box.contains(middleOf: $0.box) } }
@@ -92,21 +93,25 @@ package struct StrokeTest {
             .joined().sorted { $0.box.left < $1.box.left }
         let (boxes, length) = (found.map { $0.box.intersection(sheet) }, found.reduce(0) { $0 + $1.text.count })
         let levels: [Int] = boxes.flatMap { row(of: $0, at: 0.5) }
-        guard line.isLevel, let ink = levels.min(), let paper = levels.max() else { return [] }
+        guard line.isLevel, let ink = levels.min(), let paper = levels.max() else { return line.words.map(\.text) }
         let pitch: Double = max(Double(levels.count) / Double(max(length, 1)), 1)
         var (start, end): (PageBox, PageBox) = (box, box)
         (start.right, end.left) = (box.left, box.right)
+        // The ends of a bar look like the single stroke of an unread "I" or "1".
+        var mayHaveStem: Bool = false
         // Nil stands for a character's width of blank paper, or of a bar.
         let gaps: [[Character?]] = zip([start] + boxes, boxes + [end]).map { before, after in
             var gap: PageBox = before.union(after)
             (gap.left, gap.right) = (before.right + pitch / 2, after.left - pitch / 2)
             guard case let count = Int(gap.width / pitch) + 1, count >= Rules.gapLength else { return [" "] }
-            let hasStrokes: Bool = Rules.crossings.map { row(of: gap, at: $0) }.contains { row in
-                Rules.inkLevels.contains { share in
+            let edgeCounts: [Int] = Rules.crossings.map { row(of: gap, at: $0) }.flatMap { row in
+                Rules.inkLevels.map { share -> Int in
                     let isInk: [Bool] = row.map { Double($0 - ink) <= share * Double(paper - ink) }
-                    return zip(isInk, isInk.dropFirst()).count(where: !=) > 2
+                    return zip(isInk, isInk.dropFirst()).count(where: !=)
                 }
             }
+            let hasStrokes: Bool = edgeCounts.contains { $0 > (count < Rules.barredGapLength ? 0 : 2) }
+            if !hasStrokes, edgeCounts.contains(where: { $0 > 0 }) { mayHaveStem = true }
             return Array(repeating: hasStrokes ? " " : nil, count: count)
         }
         var pieces: [[Character?]] = [gaps[0]] + zip(found, gaps.dropFirst()).flatMap { [$0.text.map { $0 }, $1] }
@@ -117,11 +122,17 @@ package struct StrokeTest {
             new[$1] == nil ? Rules.blankCost : old[$0] == new[$1] ? 0 : 1
         }.map { (partner: Int?) -> Character? in if let partner { new[partner] } else { " " } }[...]
         let agreedCount: Int = zip(old, aligned).count { $0.0 != " " && $0.0 == $0.1 }
-        guard Double(agreedCount) >= Rules.agreedShare * Double(length) else { return [] }
-        return line.words.indices.filter { index in
-            let text: String = line.words[index].text
+        guard Double(agreedCount) >= Rules.agreedShare * Double(length) else { return line.words.map(\.text) }
+        return line.words.map(\.text).map { text in
             defer { aligned = aligned.dropFirst(text.count + 1) }
-            return text.core.count > 1 && aligned.prefix(text.count).count { $0 == nil }.isMost(of: text.count)
+            let pairs: [(old: Character, new: Character?)] = zip(text, aligned).map { ($0, $1) }
+            let isBlank: Bool = pairs.count { $0.new == nil }.isMost(of: text.count)
+            if isBlank, text.core.count > (mayHaveStem ? 1 : 0) { return "" }
+            // In a script without spaces, one word may be the whole line.
+            let erased: [Range<Int>] = pairs.split { $0.old == $0.new }.filter { run in
+                run.count { $0.old.isUnspaced } > 1 && run.count { $0.new == nil }.isMost(of: run.count)
+            }.map(\.indices)
+            return String(pairs.indices.filter { index in !erased.contains { $0 ~= index } }.map { pairs[$0].old })
         }
     }
 
@@ -186,4 +197,9 @@ package struct StrokeTest {
             isOnDarkGround: Double(edges.joined().count { $0 <= middle }) > Rules.edgeShare
                 * Double(edges.joined().count))
     }
+}
+
+extension Character {
+    /// Roughly: a letter without case from Thai on, which takes in the scripts of East Asia.
+    fileprivate var isUnspaced: Bool { isLetter && !isCased && self >= "\u{0E00}" }
 }

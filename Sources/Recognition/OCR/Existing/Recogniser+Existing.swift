@@ -117,10 +117,14 @@ extension DecodedPage {
         withStrokeTest(of: page.lines) { test in
             var (shown, lostCount): (Page, Int) = (page, 0)
             shown.changeLines { line in
-                var lost: [Int] = test.erasedWords(of: line.mapped(map ?? .identity), beside: reading)
-                if map == nil { lost += line.words.indices.filter { test.conceals(line.words[$0], in: line) } }
-                let words: [Word] = line.words.indices.filter { !lost.contains($0) }.map { line.words[$0] }
-                (lostCount, line.words) = (lostCount + line.words.count - words.count, words)
+                let texts: [String] = test.unerasedTexts(of: line.mapped(map ?? .identity), beside: reading)
+                line.words = zip(line.words, texts).compactMap { [line] word, text in
+                    var kept: Word = word
+                    kept.text = map == nil && test.conceals(word, in: line) ? "" : text
+                    guard kept.text != word.text else { return word }
+                    lostCount += 1
+                    return kept.text.isEmpty ? nil : kept
+                }
             }
             if lostCount > 0 { shown.tidy() }
             return (shown, lostCount)
