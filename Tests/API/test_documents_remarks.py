@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 
@@ -159,6 +160,15 @@ class RemarkTests(DocumentTest):
         said = self.ocr("export", *self.batch, "--format", "pdf", "-o", "out").stderr
         self.assertRegex(said, "covered.pdf.*still contains covered.*page 1")
         self.assertEqual(said.count("still contains"), 1)
+
+    def test_a_stored_layer_says_if_its_page_has_no_covered_words(self) -> None:
+        self.write("in/covered.pdf", pdf("BT /F 12 Tf 12 40 Td (Paid to Miller) Tj ET 51 35 31 16 re f"))
+        self.write("in/open.pdf", typeset("anchor"))
+        (self.folder / "sink").mkdir()
+        self.rows("in", "--outputs", "pdf-layer", "--sink", "sink")
+        rows = map(json.loads, tool("zstd", "-dc", *(self.folder / "sink").rglob("*.jsonl.zst")).splitlines())
+        flags = {row["source"]: base64.b64decode(row["outputs"]["pdf-layer"]).split()[4] for row in rows}
+        self.assertEqual([flags[source] for source in sorted(flags)], [b"-", b"-u"])
 
     def test_the_sink_has_the_warnings_about_its_pdfs(self) -> None:
         sink = self.folder / "sink"

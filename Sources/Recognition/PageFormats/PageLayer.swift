@@ -14,6 +14,8 @@ package struct PageLayer: Hashable, Sendable {
     /// Whether the image is damaged, so that a viewer could not be trusted with its own bytes.
     package var isRepaired: Bool = false
     package var isArchival: Bool = false
+    /// Whether recognition has found that its PDF has no covered words. Only `line` keeps it, and not the page model.
+    package var hasNoCoveredWords: Bool = false
     /// As in `pdf_layer`.
     package var operators: String = ""
 
@@ -40,7 +42,8 @@ package struct PageLayer: Hashable, Sendable {
     package var line: Markup {
         let flags: String = "-" + (replacesHiddenText ? "h" : "") + (isRepaired ? "r" : "") + (isArchival ? "a" : "")
         let size: Markup = "\(width, decimals: 6) \(height, decimals: 6)"
-        return "\(size) \(quarterTurns) \(skewDegrees, decimals: 6) \(flags) \(operators)\n"
+        let checked: String = hasNoCoveredWords ? "u" : ""
+        return "\(size) \(quarterTurns) \(skewDegrees, decimals: 6) \(flags + checked) \(operators)\n"
     }
 
     /// Takes the words of a page, except those that its PDF has already.

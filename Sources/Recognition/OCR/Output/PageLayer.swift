@@ -57,6 +57,6 @@ extension PageLayer {
         else { throw Failure(.engineError, "the stored text layer is damaged") }
         (self.width, self.height, quarterTurns, skewDegrees, operators) = (width, height, turns, skew, fields[5])
         (replacesHiddenText, isRepaired) = (fields[4].contains("h"), fields[4].contains("r"))
-        isArchival = fields[4].contains("a")
+        (isArchival, hasNoCoveredWords) = (fields[4].contains("a"), fields[4].contains("u"))
     }
 }

@@ -143,7 +143,7 @@ package final class SearchablePDF {
 
     /// - Parameter page: its number in the result, which may join several documents.
     private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument, page: Int) throws(Failure) {
-        if !hasCoveredText, let drawn = try? PDFPage(number, of: document, limits: limits),
+        if !hasCoveredText, !layer.hasNoCoveredWords, let drawn = try? PDFPage(number, of: document, limits: limits),
             drawn.text.counts.concealed > 0
         {
             hasCoveredText = true

@@ -28,6 +28,7 @@ extension Recogniser {
                 number: number, document: document, job: job, drawn: drawn, layer: drawn.text.layer,
                 pageLayer: pageLayer)
             reading.pageLayer.replacesHiddenText = !reading.keepsLayer && drawn.hasLayer
+            reading.pageLayer.hasNoCoveredWords = drawn.text.counts.concealed == 0
             read =
                 try job.profile.existingText == .ignore
                 ? readIgnoringText(reading, keepsPicture: keepsPicture, used: used)
