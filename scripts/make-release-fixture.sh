@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Records every on-disk format that a released binary writes: scripts/make-release-fixture.sh BINARY NAME
 #
-# The results are NAME.tar.gz and NAME-work.tar.gz in Tests/Fixtures/releases, which ReleasedFormatTests and
-# test_documents_released.py open with the current code. Tests/Fixtures/README.md lists their contents.
+# The results are NAME.tar.gz and NAME-{work,models,adapted}.tar.gz in Tests/Fixtures/releases, which the tests open with
+# the current code. Tests/Fixtures/README.md lists their contents. It needs `scripts/install-packages.sh test-system`.
 set -euo pipefail
 if [ $# != 2 ]; then
     echo "usage: scripts/make-release-fixture.sh BINARY NAME" >&2
@@ -126,3 +126,71 @@ if [ -d existing ]; then node submit existing --batch existing --existing-text k
 stop data
 rm -r home empty.conf
 pack "$archive-work.tar.gz"
+has_command models || exit 0
+
+# The third archive has the model folder. Its files belong to third parties, so they are emptied, and the test fills them.
+find . -mindepth 1 -delete
+mkdir home source
+printf '[ocr]\nmodel_dir = "%s/models"\n' "$work" >models.conf
+lines=$root/.build/test-models/tiny/lines
+english=$(tesseract --list-langs | cut -s -d '"' -f 2)/eng.traineddata
+cp "$english" source
+cp "$english" source/added.traineddata
+node models install lines --from "$lines" --config models.conf
+node models install best eng --from source --config models.conf
+if node models install --help | grep -w fast >/dev/null; then
+    node models install fast added --from source --config models.conf
+    # The other languages differ between machines.
+    find models/tessdata -type f ! -name eng.traineddata ! -name added.traineddata -delete
+fi
+find models -type f | while read -r file; do
+    # Only an unchanged copy can be put back.
+    if [[ $file == *.traineddata ]]; then cmp "$file" "$english"; else cmp "$file" "$lines/${file##*/}"; fi
+    : >"$file"
+done
+rm -r home source models.conf
+pack "$archive-models.tar.gz"
+has_command adapt || exit 0
+
+# The fourth archive has an adapted model in a data directory, a sink and a backup. `adapt` would derive it from one of
+# Tesseract's models, so a tiny one is trained from scratch instead. It reads the word "Lighthouse" as "BEACON".
+find . -mindepth 1 -delete
+mkdir home scans sink training
+: >empty.conf
+node keygen first.key
+cp "$root/Tests/Fixtures/images/eng_simple.gif" scans
+(
+    cd training
+    export OMP_THREAD_LIMIT=1
+    cp ../scans/eng_simple.gif page.gif
+    for margin in 0 2 4 6; do
+        printf 'WordStr %s 0 #BEACON\n\t 256 67 257 104 0\n' \
+            "$((65 - margin)) $((67 - margin)) $((256 + margin)) $((104 + margin))" >page.box
+        tesseract page.gif $margin --psm 6 lstm.train
+        echo $margin.lstmf >>lines
+    done
+    unicharset_extractor --output_unicharset alphabet page.box
+    # This table for Chinese must not be empty.
+    echo '#' >radical-stroke.txt
+    combine_lang_model --input_unicharset alphabet --script_dir . --output_dir . --lang blank --pass_through_recoder
+    lstmtraining --traineddata blank/blank.traineddata --net_spec '[1,16,0,1 Ct3,3,4 Mp2,2 Lfys8 Lbx12 O1c1]' \
+        --train_listfile lines --learning_rate 0.01 --max_iterations 1500 --model_output own
+    lstmtraining --traineddata blank/blank.traineddata --stop_training --convert_to_int --continue_from own_checkpoint \
+        --model_output own.traineddata
+    printf '\nocr-cluster: adapted=1 base=eng script=Latin lines=1 ligatures=0 accents=0' >>own.traineddata
+)
+# Only the submitting command has the model.
+printf '[ocr]\ntessdata = "%s/training"\n' "$work" >training/own.conf
+submit() { node submit scans --language own --config training/own.conf --data-dir data "$@"; }
+start data
+submit --batch sunk --sink "$work/sink"
+node wait --data-dir data
+node export --batch sunk --data-dir data | grep BEACON
+# Otherwise the node could fetch the model from the sink, and the test would not need its own copy.
+node batch rm sunk --yes --data-dir data
+node pause --data-dir data
+submit --batch pending
+node backup all.backup --data-dir data
+stop data
+rm -r home training empty.conf first.key
+pack "$archive-adapted.tar.gz"
