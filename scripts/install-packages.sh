@@ -27,7 +27,8 @@ test | test-system)
     fi
     # The optional formats: their libraries come with the programs that write the tests' inputs.
     wanted+=(djvulibre-bin fonts-urw-base35 libavif-bin libheif-examples libjxl-tools tesseract-ocr)
-    for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
+    # The pending jobs in the fixtures of 0.5.0 need all of these, because `auto` recorded the installed models.
+    for language in spa frk ita nld lat heb ara hin jpn chi-sim por ces dan script-frak; do
         wanted+=("tesseract-ocr-$language")
     done
     ;;
