@@ -4,7 +4,8 @@
 Every `ocr-node` and `make` command in a code block of any page must use a real subcommand, flag or target. The commands
 of the `console` blocks in README.md and in the guides are also run, one shell per page, and must exit with status 0.
 They run as typed, except that each fixed loopback port is replaced by a free one. Every line of output that a page
-shows must occur in the real output, in order. Numbers and spacing may differ, and `…` stands for any text.
+shows must occur in the real output, in order. Spacing and measurements (see MEASUREMENT) may differ, but counts and
+versions may not. `…` stands for any text, such as an identifier or a date.
 
 Tests/Manual/NAME.sh prepares what the page of that name expects to exist. --show prints the real output.
 
@@ -43,7 +44,15 @@ BLOCK = re.compile(r"^ *```(?P<kind>\w*)\n(?P<body>.*?)^ *```$", re.MULTILINE | 
 FIXED_PORT = re.compile(r"(?<=127\.0\.0\.1:)[1-9]\d*")
 # Separates the output of one command from the next in a page's log.
 MARK = "\x1e"
-NUMBER = re.compile(r"\d+(?:[.,]\d+)*")
+NUMBER = r"\d+(?:,\d{3})*(?:\.\d+)?"
+# The numbers on a page that vary between runs and machines. Each matches any number.
+MEASUREMENT = re.compile(rf"""
+    (?<![\w.,]) \d[\d,]*\.\d+ (?!\.?\d)                                 # a fraction, but no version or address
+    | (?<![\w.,]) {NUMBER} (?=\ ?%|\ (?:m?s|min|h|(?:[KMGT]i)?B)\b)     # a percentage, duration or size
+    | (?:(?<=127\.0\.0\.1:)|(?<=\bpid\ )|(?<=\bconfidence\ )) {NUMBER}  # a port, process ID or confidence
+""", re.VERBOSE)
+# What `…` matches: any text that neither starts nor ends inside a number.
+ELLIPSIS = r"(?!(?<=\d)\d).*(?!(?<=\d)\d)"
 # Where `make demo` leaves the binary.
 QUICK_BUILD = ".build/quick/debug/node"
 
@@ -223,13 +232,13 @@ def kill_nodes(folder: Path) -> None:
 def missing_line(shown: list[str], output: str) -> str | None:
     """The first line that a page shows and the output lacks."""
 
-    def normalised(line: str) -> str:
-        return " ".join(NUMBER.sub("0", line).split())
+    def pattern(text: str) -> str:
+        return NUMBER.join(map(re.escape, MEASUREMENT.split(" ".join(text.split()))))
 
-    lines = map(normalised, output.splitlines())
+    lines = (" ".join(line.split()) for line in output.splitlines())
     for line in shown:
-        parts = [re.escape(part.strip()) for part in normalised(line).split("…")]
-        if any(parts) and not any(re.fullmatch(".*".join(parts), real) for real in lines):
+        parts = [pattern(part) for part in line.split("…")]
+        if any(parts) and not any(re.fullmatch(ELLIPSIS.join(parts), real) for real in lines):
             return line
     return None
 
