@@ -25,25 +25,10 @@ namespace accelerator {
 
 namespace {
 
+using fast::original;
 using fast::Replaced;
 using tesseract::TessBaseAPI;
 using Texts = std::vector<std::string>;
-
-int initialise(TessBaseAPI *, const char *directory, const char *languages, int mode, char **configurations, int count,
-    const Texts *names, const Texts *values, bool skips_debugging);
-bool read_configuration(const char *path, int constraint, void *variables);
-bool process_pages(TessBaseAPI *, const char *path, const char *retry, int timeout, void *renderer);
-void set_image(TessBaseAPI *, Pix *);
-
-Replaced<decltype(initialise)> library_initialise(
-    "_ZN9tesseract11TessBaseAPI4InitEPKcS2_NS_13OcrEngineModeEPPciPKSt6vectorINSt7__cxx1112basic_stringIcSt11char_"
-    "traitsIcESaIcEEESaISC_EESG_b",
-    initialise);
-Replaced<decltype(read_configuration)> library_read_configuration(
-    "_ZN9tesseract10ParamUtils14ReadParamsFileEPKcNS_18SetParamConstraintEPNS_13ParamsVectorsE", read_configuration);
-Replaced<decltype(process_pages)> library_process_pages(
-    "_ZN9tesseract11TessBaseAPI12ProcessPagesEPKcS2_iPNS_18TessResultRendererE", process_pages);
-Replaced<decltype(set_image)> library_set_image("_ZN9tesseract11TessBaseAPI8SetImageEP3Pix", set_image);
 
 // The command has one handle and one thread.
 struct {
@@ -129,7 +114,7 @@ int initialise(TessBaseAPI *api, const char *directory, const char *languages, i
             check_variable((*names)[i], (*values)[i].c_str());
     }
     const int status =
-        library_initialise(api, directory, languages, mode, configurations, count, names, values, skips_debugging);
+        original<initialise>(api, directory, languages, mode, configurations, count, names, values, skips_debugging);
     if (command.is_decided) return status;
     if (status != 0) {
         fall_back("the models cannot be loaded");
@@ -142,19 +127,27 @@ int initialise(TessBaseAPI *api, const char *directory, const char *languages, i
 bool read_configuration(const char *path, int constraint, void *variables) {
     command.configurations_read++;
     if (command.handle != nullptr && !command.is_decided) check_configuration(path);
-    return library_read_configuration(path, constraint, variables);
+    return original<read_configuration>(path, constraint, variables);
 }
 
 bool process_pages(TessBaseAPI *api, const char *path, const char *retry, int timeout, void *renderer) {
     decide(*api);
-    return library_process_pages(api, path, retry, timeout, renderer);
+    return original<process_pages>(api, path, retry, timeout, renderer);
 }
 
 // Page segmentation mode 2 begins here.
 void set_image(TessBaseAPI *api, Pix *image) {
     decide(*api);
-    library_set_image(api, image);
+    original<set_image>(api, image);
 }
+
+Replaced<initialise> replaced_initialise(
+    "_ZN9tesseract11TessBaseAPI4InitEPKcS2_NS_13OcrEngineModeEPPciPKSt6vectorINSt7__cxx1112basic_stringIcSt11char_"
+    "traitsIcESaIcEEESaISC_EESG_b");
+Replaced<read_configuration> replaced_read_configuration(
+    "_ZN9tesseract10ParamUtils14ReadParamsFileEPKcNS_18SetParamConstraintEPNS_13ParamsVectorsE");
+Replaced<process_pages> replaced_process_pages("_ZN9tesseract11TessBaseAPI12ProcessPagesEPKcS2_iPNS_18TessResultRendererE");
+Replaced<set_image> replaced_set_image("_ZN9tesseract11TessBaseAPI8SetImageEP3Pix");
 
 }  // namespace
 
@@ -169,9 +162,9 @@ bool ocr_accelerate(char **argv, ocr_report *report) {
     }
     command.arguments = argv;
     command.report = report;
-    library_initialise.keep();
-    library_read_configuration.keep();
-    library_process_pages.keep();
-    library_set_image.keep();
+    replaced_initialise.keep();
+    replaced_read_configuration.keep();
+    replaced_process_pages.keep();
+    replaced_set_image.keep();
     return true;
 }

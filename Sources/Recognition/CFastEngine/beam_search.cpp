@@ -15,13 +15,6 @@ namespace fast {
 
 namespace {
 
-void decode(library::BeamSearch *, const library::Activations &, double other_factor, double offset,
-    double least_in_word, const library::Characters *, int choice_mode);
-
-const Replaced<void(library::BeamSearch *, const library::Activations &, double, double, double,
-    const library::Characters *, int)>
-    library_decode("_ZN9tesseract16RecodeBeamSearch6DecodeERKNS_9NetworkIOEdddPKNS_10UNICHARSETEi", decode);
-
 // The tree for a language, made when it is first read.
 const CodeTree &tree_of(const library::Codes &codes) {
     thread_local std::list<CodeTree> trees;
@@ -39,7 +32,7 @@ void decode(library::BeamSearch *search, const library::Activations &output, dou
     double least_in_word, const library::Characters *characters, int choice_mode) {
     const int width = output.real().rows, code_count = output.real().columns;
     const auto leave_it = [&] {
-        library_decode(search, output, other_factor, offset, least_in_word, characters, choice_mode);
+        original<decode>(search, output, other_factor, offset, least_in_word, characters, choice_mode);
     };
     if (choice_mode != 0 || characters == nullptr || search->is_simple || output.is_whole() || width <= 0)
         return leave_it();
@@ -51,6 +44,8 @@ void decode(library::BeamSearch *search, const library::Activations &output, dou
         static_cast<float>(other_factor), offset, static_cast<float>(least_in_word)};
     paths.run(*search, tree, *characters, settings, output.real().values, width, code_count);
 }
+
+const Replaced<decode> replaced_decode("_ZN9tesseract16RecodeBeamSearch6DecodeERKNS_9NetworkIOEdddPKNS_10UNICHARSETEi");
 
 }  // namespace
 

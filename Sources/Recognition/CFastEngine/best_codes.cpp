@@ -10,16 +10,11 @@ namespace fast {
 
 namespace {
 
-int find_best(const library::Activations *, int column, int except, int or_except, float *certainty);
-
-const Replaced<int(const library::Activations *, int, int, int, float *)> library_find_best(
-    "_ZNK9tesseract9NetworkIO9BestLabelEiiiPf", find_best);
-
 int find_best(const library::Activations *output, int column, int except, int or_except, float *certainty) {
     constexpr int lanes = 16;
     const int count = output->real().columns;
     if (certainty != nullptr || except >= 0 || or_except >= 0 || output->is_whole() || count < lanes)
-        return library_find_best(output, column, except, or_except, certainty);
+        return original<find_best>(output, column, except, or_except, certainty);
     const float *const values = output->real().values + static_cast<ptrdiff_t>(column) * count;
     float greatest[lanes];
     std::copy(values, values + lanes, greatest);
@@ -31,8 +26,10 @@ int find_best(const library::Activations *output, int column, int except, int or
     const float best = *std::max_element(greatest, greatest + lanes);
     const float *const place = std::find(values, values + count, best);
     return place != values + count ? static_cast<int>(place - values)
-                                   : library_find_best(output, column, except, or_except, certainty);
+                                   : original<find_best>(output, column, except, or_except, certainty);
 }
+
+const Replaced<find_best> replaced_find_best("_ZNK9tesseract9NetworkIO9BestLabelEiiiPf");
 
 }  // namespace
 

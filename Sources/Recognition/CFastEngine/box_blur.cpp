@@ -15,10 +15,6 @@ namespace fast {
 
 namespace {
 
-Pix *blur(Pix *, Pix *sums, int half_width, int half_height);
-
-const Replaced<decltype(blur)> library_blur("pixBlockconvGray", blur);
-
 // Pixels from an edge that the library computes, and the breadth of the strip that it needs for them.
 constexpr int edge = 3, strip = 8;
 
@@ -44,13 +40,15 @@ void blur_inside(Pix *image, Pix *result) {
     }
 }
 
+Pix *blur(Pix *, Pix *sums, int half_width, int half_height);
+
 bool blur_edge(Pix *image, Pix *result, bool is_vertical, bool is_far) {
     const int width = is_vertical ? strip : pixGetWidth(image), height = is_vertical ? pixGetHeight(image) : strip;
     const int left = is_far ? pixGetWidth(image) - width : 0, top = is_far ? pixGetHeight(image) - height : 0;
     Pix *part = pixCreate(width, height, 8);
     if (part == nullptr) return false;
     pixRasterop(part, 0, 0, width, height, PIX_SRC, image, left, top);
-    Pix *blurred = library_blur(part, nullptr, 1, 1);
+    Pix *blurred = original<blur>(part, nullptr, 1, 1);
     pixDestroy(&part);
     if (blurred == nullptr) return false;
     const int x = is_far && is_vertical ? strip - edge : 0, y = is_far && !is_vertical ? strip - edge : 0;
@@ -62,7 +60,7 @@ bool blur_edge(Pix *image, Pix *result, bool is_vertical, bool is_far) {
 Pix *blur(Pix *image, Pix *sums, int half_width, int half_height) {
     if (image == nullptr || sums != nullptr || half_width != 1 || half_height != 1 || pixGetDepth(image) != 8 ||
         pixGetWidth(image) < 4 * strip || pixGetHeight(image) < 4 * strip)
-        return library_blur(image, sums, half_width, half_height);
+        return original<blur>(image, sums, half_width, half_height);
     Pix *result = pixCreateTemplate(image);
     if (result == nullptr) return nullptr;
     blur_inside(image, result);
@@ -71,6 +69,8 @@ Pix *blur(Pix *image, Pix *sums, int half_width, int half_height) {
         if (result != nullptr && !blur_edge(image, result, side / 2 != 0, side % 2 != 0)) pixDestroy(&result);
     return result;
 }
+
+const Replaced<blur> replaced_blur("pixBlockconvGray");
 
 }  // namespace
 

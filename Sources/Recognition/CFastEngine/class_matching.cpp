@@ -79,16 +79,6 @@ struct Rating {
     uint16_t feature_misses;
 };
 
-void score_classes(Pruner *, const Templates *, int feature_count, const Feature *);
-void match(const Matcher *, const Class *, const uint32_t *prototype_mask, const uint32_t *configuration_mask,
-    int16_t feature_count, const Feature *, Rating *, int adaptation_threshold, int debug, bool has_windows);
-
-const ReplacedUntilRevised<void(Pruner *, const Templates *, int, const Feature *)> library_score_classes(
-    "_ZN9tesseract11ClassPruner13ComputeScoresEPKNS_20INT_TEMPLATES_STRUCTEiPKNS_18INT_FEATURE_STRUCTE", score_classes,
-    Presence::depends_on_build);
-const ReplacedUntilRevised<decltype(match)> library_match(
-    "_ZN9tesseract14IntegerMatcher5MatchEPNS_16INT_CLASS_STRUCTEPjS3_sPKNS_18INT_FEATURE_STRUCTEPNS_13UnicharRatingEiib",
-    match, Presence::depends_on_build);
 const Borrowed<void(Evidence *, const Class *, int16_t)> normalise_sums(
     "_ZN9tesseract15ScratchEvidence13NormalizeSumsEPNS_16INT_CLASS_STRUCTEs", Presence::depends_on_build);
 const Borrowed<int(const Matcher *, const Class *, const Evidence &, Rating *)> choose_configuration(
@@ -185,7 +175,7 @@ void match(const Matcher *matcher, const Class *character, const uint32_t *proto
     const uint32_t *configuration_mask, int16_t feature_count, const Feature *features, Rating *rating,
     int adaptation_threshold, int debug, bool has_windows) {
     if (debug != 0 || !normalise_sums.is_there() || !choose_configuration.is_there())
-        return library_match(matcher, character, prototype_mask, configuration_mask, feature_count, features, rating,
+        return original<match>(matcher, character, prototype_mask, configuration_mask, feature_count, features, rating,
             adaptation_threshold, debug, has_windows);
     const auto both = [](const uint32_t *words) { return words[0] | uint64_t{words[1]} << 32; };
     const int used = std::min<int>(character->configuration_count, matched_configurations);
@@ -228,6 +218,13 @@ void match(const Matcher *matcher, const Class *character, const uint32_t *proto
     normalise_sums(&evidence, character, feature_count);
     choose_configuration(matcher, character, evidence, rating);
 }
+
+const ReplacedUntilRevised<score_classes> replaced_score_classes(
+    "_ZN9tesseract11ClassPruner13ComputeScoresEPKNS_20INT_TEMPLATES_STRUCTEiPKNS_18INT_FEATURE_STRUCTE",
+    Presence::depends_on_build);
+const ReplacedUntilRevised<match> replaced_match(
+    "_ZN9tesseract14IntegerMatcher5MatchEPNS_16INT_CLASS_STRUCTEPjS3_sPKNS_18INT_FEATURE_STRUCTEPNS_13UnicharRatingEiib",
+    Presence::depends_on_build);
 
 }  // namespace
 

@@ -53,21 +53,6 @@ struct Templates {
     unsigned class_count;
 };
 
-Prototypes *read_prototypes(void *classifier, void *file);
-void free_prototypes(void *classifier);
-void rate_for_templates(void *classifier, Feature *, const Templates *, uint8_t *penalties, uint8_t *pruner_penalties);
-void rate_classes(void *classifier, const Feature &, uint8_t *penalties);
-
-ReplacedUntilRevised<decltype(read_prototypes)> library_read_prototypes(
-    "_ZN9tesseract8Classify14ReadNormProtosEPNS_5TFileE", read_prototypes, Presence::depends_on_build);
-ReplacedUntilRevised<decltype(free_prototypes)> library_free_prototypes(
-    "_ZN9tesseract8Classify14FreeNormProtosEv", free_prototypes, Presence::depends_on_build);
-const ReplacedUntilRevised<decltype(rate_for_templates)> library_rate_for_templates(
-    "_ZN9tesseract8Classify21ComputeCharNormArraysEPNS_14FEATURE_STRUCTEPNS_20INT_TEMPLATES_STRUCTEPhS5_",
-    rate_for_templates, Presence::depends_on_build);
-const ReplacedUntilRevised<decltype(rate_classes)> library_rate_classes(
-    "_ZN9tesseract8Classify23ComputeIntCharNormArrayERKNS_14FEATURE_STRUCTEPh", rate_classes,
-    Presence::depends_on_build);
 const Borrowed<float(void *, int, const Feature &, bool)> rate_class(
     "_ZN9tesseract8Classify16ComputeNormMatchEiRKNS_14FEATURE_STRUCTEb", Presence::depends_on_build);
 const Borrowed<library::Parameter<double>> midpoint(
@@ -132,7 +117,7 @@ struct Tables {
 } &tables = *new Tables;
 
 Prototypes *read_prototypes(void *classifier, void *file) {
-    Prototypes *const prototypes = library_read_prototypes(classifier, file);
+    Prototypes *const prototypes = original<read_prototypes>(classifier, file);
     const auto table = prototypes->parameter_count == 4 ? std::make_shared<const Table>(*prototypes) : nullptr;
     const std::lock_guard<std::mutex> lock(tables.mutex);
     tables.all[classifier] = table;
@@ -140,7 +125,7 @@ Prototypes *read_prototypes(void *classifier, void *file) {
 }
 
 void free_prototypes(void *classifier) {
-    library_free_prototypes(classifier);
+    original<free_prototypes>(classifier);
     const std::lock_guard<std::mutex> lock(tables.mutex);
     tables.all.erase(classifier);
 }
@@ -157,7 +142,7 @@ thread_local const Templates *current_templates = nullptr;
 void rate_for_templates(
     void *classifier, Feature *feature, const Templates *templates, uint8_t *penalties, uint8_t *pruner_penalties) {
     current_templates = templates;
-    library_rate_for_templates(classifier, feature, templates, penalties, pruner_penalties);
+    original<rate_for_templates>(classifier, feature, templates, penalties, pruner_penalties);
     current_templates = nullptr;
 }
 
@@ -166,7 +151,7 @@ void rate_classes(void *classifier, const Feature &feature, uint8_t *penalties) 
     constexpr float doubt = 0.002f;
     const auto table = current_templates != nullptr ? table_of(classifier) : nullptr;
     if (table == nullptr || !rate_class.is_there() || !midpoint.is_there() || !curl.is_there() || curl->value != 2)
-        return library_rate_classes(classifier, feature, penalties);
+        return original<rate_classes>(classifier, feature, penalties);
     std::memset(penalties, UINT8_MAX, table->class_count);
     const auto scale = static_cast<float>(1 / midpoint->value);
     const float values[] = {feature.values[compared[0]], feature.values[compared[1]], feature.values[compared[2]]};
@@ -196,11 +181,21 @@ void rate_classes(void *classifier, const Feature &feature, uint8_t *penalties) 
     }
 }
 
+ReplacedUntilRevised<read_prototypes> replaced_read_prototypes(
+    "_ZN9tesseract8Classify14ReadNormProtosEPNS_5TFileE", Presence::depends_on_build);
+ReplacedUntilRevised<free_prototypes> replaced_free_prototypes(
+    "_ZN9tesseract8Classify14FreeNormProtosEv", Presence::depends_on_build);
+const ReplacedUntilRevised<rate_for_templates> replaced_rate_for_templates(
+    "_ZN9tesseract8Classify21ComputeCharNormArraysEPNS_14FEATURE_STRUCTEPNS_20INT_TEMPLATES_STRUCTEPhS5_",
+    Presence::depends_on_build);
+const ReplacedUntilRevised<rate_classes> replaced_rate_classes(
+    "_ZN9tesseract8Classify23ComputeIntCharNormArrayERKNS_14FEATURE_STRUCTEPh", Presence::depends_on_build);
+
 }  // namespace
 
 void watch_prototypes() {
-    library_read_prototypes.keep();
-    library_free_prototypes.keep();
+    replaced_read_prototypes.keep();
+    replaced_free_prototypes.keep();
 }
 
 }  // namespace fast

@@ -15,10 +15,6 @@ namespace fast {
 
 namespace {
 
-Box *erase_component(Pix *page, L_Stack *stack, int x, int y);
-
-const Replaced<Box *(Pix *, L_Stack *, int, int)> library_erase_component("pixSeedfill8BB", erase_component);
-
 struct Run {
     int first, last, y;
 };
@@ -104,9 +100,11 @@ private:
 Box *erase_component(Pix *page, L_Stack *stack, int x, int y) {
     l_uint32 pixel = 0;
     if (page == nullptr || pixGetDepth(page) != 1 || pixGetPixel(page, x, y, &pixel) != 0 || pixel == 0)
-        return library_erase_component(page, stack, x, y);
+        return original<erase_component>(page, stack, x, y);
     return Eraser(page).erase(x, y);
 }
+
+const Replaced<erase_component> replaced_erase_component("pixSeedfill8BB");
 
 }  // namespace
 

@@ -129,8 +129,8 @@ bool overwrite(uint8_t *code, const uint8_t *bytes, size_t size) {
 
 }  // namespace
 
-Detour::Detour(const char *symbol, void *replacement, Presence presence)
-    : symbol_(symbol), replacement_(replacement), presence_(presence) {
+Detour::Detour(const char *symbol, void *replacement, void *original, Presence presence)
+    : symbol_(symbol), replacement_(replacement), original_(original), presence_(presence) {
     declared().push_back(this);
 }
 
@@ -180,6 +180,7 @@ std::string Detour::install() {
 
     for (size_t i = 0; i < detours.size(); i++) {
         detours[i]->own_ = gates[i].start;
+        std::memcpy(detours[i]->original_, &detours[i]->own_, sizeof(void *));
         detours[i]->slot_ = &slots[i];
         // Those before it go on working: their slots lead to the library.
         if (!overwrite(functions[i].code, &jumps[i * jump_size], jump_size))

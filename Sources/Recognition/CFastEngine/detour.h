@@ -16,7 +16,7 @@ namespace fast {
 /// callers where they see fit, some names change between versions, and the legacy classifier can be left out.
 enum class Presence { always, depends_on_build };
 
-/// One replaced function. Declared as `Replaced`, at namespace scope, beside its replacement.
+/// One replaced function. Declared as `Replaced`, at namespace scope, after its replacement.
 class Detour {
 public:
     Detour(const Detour &) = delete;
@@ -44,45 +44,43 @@ public:
     const char *symbol() const { return symbol_; }
 
 protected:
-    Detour(const char *symbol, void *replacement, Presence);
+    /// `original` is the address of a function pointer, which `install` points to the library's own function.
+    Detour(const char *symbol, void *replacement, void *original, Presence);
 
-    /// The way into the library's own function.
-    void *own_ = nullptr;
     /// Whether a revised library keeps its own function.
     bool is_outdated_ = false;
 
 private:
     const char *symbol_;
-    void *replacement_;
+    void *replacement_, *original_;
+    /// The way into the library's own function.
+    void *own_ = nullptr;
     Presence presence_;
     bool is_kept_ = false;
     void **slot_ = nullptr;
 };
 
-template <typename Function>
-class Replaced;
+/// The library's own function, in whose place `replacement` is. Where a function is missing whose presence depends on the
+/// build, nobody calls the replacement, and nothing but the replacement may call the library's.
+template <auto replacement>
+inline decltype(replacement) original = nullptr;
 
-/// Puts a function in the place of the one that a library exports as `symbol`, and is that function of the library when
-/// it is called. A member function takes its object as the first argument. Where a function is missing whose presence
-/// depends on the build, nobody calls the replacement, and nothing but the replacement may call the library's.
-template <typename Result, typename... Arguments>
-class Replaced<Result(Arguments...)> : public Detour {
+/// Puts a function in the place of the one that a library exports as `symbol`. A member function takes its object as the
+/// first argument.
+template <auto replacement>
+class Replaced : public Detour {
 public:
-    Replaced(const char *symbol, Result (*replacement)(Arguments...), Presence presence = Presence::always)
-        : Detour(symbol, reinterpret_cast<void *>(replacement), presence) {}
-
-    Result operator()(Arguments... arguments) const {
-        return reinterpret_cast<Result (*)(Arguments...)>(own_)(arguments...);
-    }
+    explicit Replaced(const char *symbol, Presence presence = Presence::always)
+        : Detour(symbol, reinterpret_cast<void *>(replacement), &original<replacement>, presence) {}
 };
 
 /// The same for a function whose behaviour or types the library has changed after 5.5.3. Later versions keep their own,
 /// so only replacements of this kind may call it.
-template <typename Function>
-class ReplacedUntilRevised : public Replaced<Function> {
+template <auto replacement>
+class ReplacedUntilRevised : public Replaced<replacement> {
 public:
-    ReplacedUntilRevised(const char *symbol, Function *replacement, Presence presence = Presence::always)
-        : Replaced<Function>(symbol, replacement, presence) {
+    explicit ReplacedUntilRevised(const char *symbol, Presence presence = Presence::always)
+        : Replaced<replacement>(symbol, presence) {
         this->is_outdated_ = true;
     }
 };

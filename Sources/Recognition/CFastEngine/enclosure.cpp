@@ -18,11 +18,6 @@ namespace {
 using library::Outline;
 using library::Point;
 
-int16_t count_turns(const Outline *outline, Point point);
-
-const Replaced<int16_t(const Outline *, Point)> library_count_turns(
-    "_ZNK9tesseract9C_OUTLINE14winding_numberENS_6ICOORDE", count_turns);
-
 constexpr int16_t on_the_edge = INT16_MAX;
 
 [[gnu::always_inline]] inline int16_t walk(const Outline *outline, Point point) {
@@ -88,6 +83,8 @@ int16_t count_turns(const Outline *outline, Point point) {
 #endif
     return walk(outline, point);
 }
+
+const Replaced<count_turns> replaced_count_turns("_ZNK9tesseract9C_OUTLINE14winding_numberENS_6ICOORDE");
 
 }  // namespace
 

@@ -65,19 +65,6 @@ static_assert(sizeof(Cut) == 56);
 const Borrowed<library::Parameter<double>> balance_factor("_ZN9tesseract22textord_balance_factorE");
 const Borrowed<library::Parameter<bool>> has_fast_test("_ZN9tesseract23textord_fast_pitch_testE");
 
-double check_row(
-    short left, short right, short zero, short pitch, short tolerance, Statistics *projection, float scale,
-    short &occupied, void *cuts, short start, short end);
-void assign(
-    Cut *, Cut *cuts, short origin, short x, bool is_faked, bool is_middle, short offset, Statistics *projection,
-    float scale, short zero, short pitch, short tolerance);
-
-const ReplacedUntilRevised<double(short, short, short, short, short, Statistics *, float, short &, void *, short, short)>
-    library_check_row(
-        "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss", check_row);
-const ReplacedUntilRevised<void(Cut *, Cut *, short, short, bool, bool, short, Statistics *, float, short, short, short)>
-    library_assign("_ZN9tesseract7FPCUTPT6assignEPS0_ssbbsPNS_5STATSEfsss", assign);
-
 // Which places of a row have ink, a bit each.
 class Ink {
 public:
@@ -231,7 +218,7 @@ double check_row(
     std::optional<Row> row;
     if (has_instructions && !has_fast_test->value && balance_factor->value > 0 && tolerance >= 0)
         current_row = &row.emplace(*projection, zero, left, right, std::max<int>(pitch, 3), scale);
-    const double result = library_check_row(
+    const double result = original<check_row>(
         left, right, zero, pitch, tolerance, projection, scale, occupied, cuts, start, end);
     current_row = nullptr;
     return result;
@@ -241,7 +228,7 @@ void assign(
     Cut *own, Cut *cuts, short origin, short x, bool is_faked, bool is_middle, short offset, Statistics *projection,
     float scale, short zero, short pitch, short tolerance) {
     if (current_row == nullptr)
-        return library_assign(
+        return original<assign>(
             own, cuts, origin, x, is_faked, is_middle, offset, projection, scale, zero, pitch, tolerance);
 
     // Only the library's fast test reads `before` and `after`.
@@ -255,6 +242,10 @@ void assign(
     cut.faked_count = INT16_MAX;
     current_row->add(cuts, origin, x, is_middle, offset, pitch, tolerance);
 }
+
+const ReplacedUntilRevised<check_row> replaced_check_row(
+    "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss");
+const ReplacedUntilRevised<assign> replaced_assign("_ZN9tesseract7FPCUTPT6assignEPS0_ssbbsPNS_5STATSEfsss");
 
 }  // namespace
 

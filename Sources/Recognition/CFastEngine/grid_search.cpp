@@ -199,10 +199,10 @@ public:
 private:
     static constexpr Presence presence = Presence::depends_on_build;
     const std::string symbols_[4];
-    const Replaced<Item *(Search<Item> &)> all_{symbols_[0].c_str(), find_next<Item>, presence};
-    const Replaced<Item *(Search<Item> &)> within_{symbols_[1].c_str(), find_next_within<Item>, presence};
-    const Replaced<Item *(Search<Item> &, bool)> beside_{symbols_[2].c_str(), find_next_beside<Item>, presence};
-    const Replaced<Item *(Search<Item> &, bool)> above_{symbols_[3].c_str(), find_next_above<Item>, presence};
+    const Replaced<find_next<Item>> all_{symbols_[0].c_str(), presence};
+    const Replaced<find_next_within<Item>> within_{symbols_[1].c_str(), presence};
+    const Replaced<find_next_beside<Item>> beside_{symbols_[2].c_str(), presence};
+    const Replaced<find_next_above<Item>> above_{symbols_[3].c_str(), presence};
 };
 
 // Up to 5.5.0, and from 5.5.1 on.

@@ -18,10 +18,6 @@ namespace fast {
 
 namespace {
 
-Pix *read_jpeg(FILE *, int has_palette, int reduction, int *warning_count, int hint);
-
-const Replaced<decltype(read_jpeg)> library_read_jpeg("pixReadStreamJpeg", read_jpeg);
-
 struct Decoding {
     jpeg_decompress_struct decoder = {};
     jpeg_error_mgr errors = {};
@@ -83,8 +79,10 @@ Pix *read_jpeg(FILE *file, int has_palette, int reduction, int *warning_count, i
             return pixClone(decoding.image);
         }
     }
-    return library_read_jpeg(file, has_palette, reduction, warning_count, hint);
+    return original<read_jpeg>(file, has_palette, reduction, warning_count, hint);
 }
+
+const Replaced<read_jpeg> replaced_read_jpeg("pixReadStreamJpeg");
 
 }  // namespace
 

@@ -17,14 +17,6 @@ namespace fast {
 
 namespace {
 
-Pix *open_brick(Pix *destination, Pix *source, int width, int height);
-Pix *close_brick(Pix *destination, Pix *source, int width, int height);
-Pix *erode_brick(Pix *destination, Pix *source, int width, int height);
-
-const Replaced<Pix *(Pix *, Pix *, int, int)> library_open_brick("pixOpenBrick", open_brick);
-const Replaced<Pix *(Pix *, Pix *, int, int)> library_close_brick("pixCloseBrick", close_brick);
-const Replaced<Pix *(Pix *, Pix *, int, int)> library_erode_brick("pixErodeBrick", erode_brick);
-
 // What a pixel is joined with: itself and so many to its left and right, or above and below.
 struct Reach {
     int before, after;
@@ -158,7 +150,7 @@ Reach mirrored(Reach reach) { return {reach.after, reach.before}; }
 
 Pix *open_brick(Pix *destination, Pix *source, int width, int height) {
     Pix *opened = copy_for_brick(destination, source, width, height);
-    if (opened == nullptr) return library_open_brick(destination, source, width, height);
+    if (opened == nullptr) return original<open_brick>(destination, source, width, height);
     Page page(opened);
     page.join_rows<Join::all>({0, width - 1});
     page.join_columns<Join::all>({0, height - 1});
@@ -169,7 +161,7 @@ Pix *open_brick(Pix *destination, Pix *source, int width, int height) {
 
 Pix *close_brick(Pix *destination, Pix *source, int width, int height) {
     Pix *closed = copy_for_brick(destination, source, width, height);
-    if (closed == nullptr) return library_close_brick(destination, source, width, height);
+    if (closed == nullptr) return original<close_brick>(destination, source, width, height);
     Page page(closed);
     page.join_rows<Join::any>(mirrored(before_middle(width)));
     page.join_columns<Join::any>(mirrored(before_middle(height)));
@@ -180,12 +172,16 @@ Pix *close_brick(Pix *destination, Pix *source, int width, int height) {
 
 Pix *erode_brick(Pix *destination, Pix *source, int width, int height) {
     Pix *eroded = copy_for_brick(destination, source, width, height);
-    if (eroded == nullptr) return library_erode_brick(destination, source, width, height);
+    if (eroded == nullptr) return original<erode_brick>(destination, source, width, height);
     Page page(eroded);
     page.join_rows<Join::all>(before_middle(width));
     page.join_columns<Join::all>(before_middle(height));
     return eroded;
 }
+
+const Replaced<open_brick> replaced_open_brick("pixOpenBrick");
+const Replaced<close_brick> replaced_close_brick("pixCloseBrick");
+const Replaced<erode_brick> replaced_erode_brick("pixErodeBrick");
 
 }  // namespace
 

@@ -25,23 +25,15 @@ struct Header {
 
 constexpr char mark[8] = {'r', 'a', 'w', ' ', 'l', 'i', 'n', 'e'};
 
-void write_image(library::Image image, std::vector<char> *data);
-library::Image read_image(const std::vector<char> &data);
-
-const Replaced<void(library::Image, std::vector<char> *)> library_write_image(
-    "_ZN9tesseract9ImageData14SetPixInternalENS_5ImageEPSt6vectorIcSaIcEE", write_image);
-const Replaced<library::Image(const std::vector<char> &)> library_read_image(
-    "_ZN9tesseract9ImageData14GetPixInternalERKSt6vectorIcSaIcEE", read_image);
-
 void write_image(library::Image image, std::vector<char> *data) {
     Pix *pixels = image.pixels;
-    if (pixels == nullptr) return library_write_image(image, data);
+    if (pixels == nullptr) return original<write_image>(image, data);
     std::vector<l_uint32> colours;
     if (PixColormap *const palette = pixGetColormap(pixels)) {
         int is_opaque = 0;
         pixcmapIsOpaque(palette, &is_opaque);
         colours.resize(pixcmapGetCount(palette));
-        if (is_opaque == 0 || colours.empty() || pixGetDepth(pixels) != 8) return library_write_image(image, data);
+        if (is_opaque == 0 || colours.empty() || pixGetDepth(pixels) != 8) return original<write_image>(image, data);
         for (size_t i = 0; i < colours.size(); i++) pixcmapGetColor32(palette, static_cast<int>(i), &colours[i]);
     }
     Header header = {{}, pixGetWidth(pixels), pixGetHeight(pixels), pixGetDepth(pixels), pixGetSpp(pixels),
@@ -61,7 +53,7 @@ void write_image(library::Image image, std::vector<char> *data) {
 library::Image read_image(const std::vector<char> &data) {
     Header header;
     if (data.size() < sizeof header || std::memcmp(data.data(), mark, sizeof mark) != 0)
-        return library_read_image(data);
+        return original<read_image>(data);
     std::memcpy(&header, data.data(), sizeof header);
     Pix *pixels = pixCreateNoInit(header.width, header.height, header.depth);
     if (pixels == nullptr) return {nullptr};
@@ -79,6 +71,9 @@ library::Image read_image(const std::vector<char> &data) {
     }
     return {pixels};
 }
+
+const Replaced<write_image> replaced_write_image("_ZN9tesseract9ImageData14SetPixInternalENS_5ImageEPSt6vectorIcSaIcEE");
+const Replaced<read_image> replaced_read_image("_ZN9tesseract9ImageData14GetPixInternalERKSt6vectorIcSaIcEE");
 
 }  // namespace
 

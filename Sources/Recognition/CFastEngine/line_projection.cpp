@@ -22,14 +22,6 @@ using library::Bounds;
 using library::Point;
 using library::Projection;
 
-void cover(Projection *, const Bounds &);
-int mean_along(const Projection *, const void *transform, int offset, Point from, Point to);
-
-const Replaced<decltype(cover)> library_cover(
-    "_ZN9tesseract18TextlineProjection22IncrementRectangle8BitERKNS_4TBOXE", cover, Presence::depends_on_build);
-const Replaced<decltype(mean_along)> library_mean_along(
-    "_ZNK9tesseract18TextlineProjection23MeanPixelsInLineSegmentEPKNS_6DENORMEiNS_6TPOINTES4_", mean_along,
-    Presence::depends_on_build);
 const Borrowed<void(const Projection *, const void *transform, Point *)> to_pixel(
     "_ZNK9tesseract18TextlineProjection20TransformToPixCoordsEPKNS_6DENORMEPNS_6TPOINTE");
 
@@ -60,7 +52,7 @@ int mean_along(const Projection *projection, const void *transform, int offset, 
     to_pixel(projection, transform, &first);
     to_pixel(projection, transform, &last);
     const int across = last.x - first.x, down = last.y - first.y;
-    if ((across != 0 && down != 0) || std::abs(offset) > 1000) return library_mean_along(projection, transform, offset, from, to);
+    if ((across != 0 && down != 0) || std::abs(offset) > 1000) return original<mean_along>(projection, transform, offset, from, to);
     if (across == 0 && down == 0) return 0;
     Pix *const image = projection->pixels;
     const l_uint32 *const words = pixGetData(image);
@@ -78,6 +70,11 @@ int mean_along(const Projection *projection, const void *transform, int offset, 
     }
     return (total + (length + 1) / 2) / (length + 1);
 }
+
+const Replaced<cover> replaced_cover(
+    "_ZN9tesseract18TextlineProjection22IncrementRectangle8BitERKNS_4TBOXE", Presence::depends_on_build);
+const Replaced<mean_along> replaced_mean_along(
+    "_ZNK9tesseract18TextlineProjection23MeanPixelsInLineSegmentEPKNS_6DENORMEiNS_6TPOINTES4_", Presence::depends_on_build);
 
 }  // namespace
 

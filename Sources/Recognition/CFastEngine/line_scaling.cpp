@@ -18,14 +18,6 @@ namespace fast {
 
 namespace {
 
-Pix *shrink(Pix *, float x_factor, float y_factor);
-Pix *enlarge_grey(Pix *, float x_factor, float y_factor);
-Pix *enlarge_colour(Pix *, float x_factor, float y_factor);
-
-const Replaced<Pix *(Pix *, float, float)> library_shrink("pixScaleAreaMap", shrink);
-const Replaced<Pix *(Pix *, float, float)> library_enlarge_grey("pixScaleGrayLI", enlarge_grey);
-const Replaced<Pix *(Pix *, float, float)> library_enlarge_colour("pixScaleColorLI", enlarge_colour);
-
 // Parts of a pixel along each axis.
 constexpr int parts = 16;
 
@@ -137,9 +129,9 @@ Pix *shrink(Pix *image, float x_factor, float y_factor) {
         x_factor == 0.0625f);
     if ((depth != 8 && depth != 32) || pixGetColormap(image) != nullptr || (depth == 32 && pixGetSpp(image) == 4) ||
         is_power || std::min(x_factor, y_factor) < 0.02f || std::max(x_factor, y_factor) >= 0.69f)
-        return library_shrink(image, x_factor, y_factor);
+        return original<shrink>(image, x_factor, y_factor);
     Pix *result = scaled(image, x_factor, y_factor, depth);
-    if (result == nullptr) return library_shrink(image, x_factor, y_factor);
+    if (result == nullptr) return original<shrink>(image, x_factor, y_factor);
     depth == 8 ? shrink_to<1>(image, result) : shrink_to<4>(image, result);
     return result;
 }
@@ -213,9 +205,9 @@ bool is_usual(float x_factor, float y_factor) {
 Pix *enlarge_grey(Pix *image, float x_factor, float y_factor) {
     if (image == nullptr || pixGetDepth(image) != 8 || pixGetColormap(image) != nullptr ||
         !is_usual(x_factor, y_factor))
-        return library_enlarge_grey(image, x_factor, y_factor);
+        return original<enlarge_grey>(image, x_factor, y_factor);
     Pix *result = scaled(image, x_factor, y_factor, 8);
-    if (result == nullptr) return library_enlarge_grey(image, x_factor, y_factor);
+    if (result == nullptr) return original<enlarge_grey>(image, x_factor, y_factor);
     pixCopyText(result, image);
     enlarge_to<1>(image, result);
     return result;
@@ -223,12 +215,16 @@ Pix *enlarge_grey(Pix *image, float x_factor, float y_factor) {
 
 Pix *enlarge_colour(Pix *image, float x_factor, float y_factor) {
     if (image == nullptr || pixGetDepth(image) != 32 || pixGetSpp(image) == 4 || !is_usual(x_factor, y_factor))
-        return library_enlarge_colour(image, x_factor, y_factor);
+        return original<enlarge_colour>(image, x_factor, y_factor);
     Pix *result = scaled(image, x_factor, y_factor, 32);
-    if (result == nullptr) return library_enlarge_colour(image, x_factor, y_factor);
+    if (result == nullptr) return original<enlarge_colour>(image, x_factor, y_factor);
     enlarge_to<4>(image, result);
     return result;
 }
+
+const Replaced<shrink> replaced_shrink("pixScaleAreaMap");
+const Replaced<enlarge_grey> replaced_enlarge_grey("pixScaleGrayLI");
+const Replaced<enlarge_colour> replaced_enlarge_colour("pixScaleColorLI");
 
 }  // namespace
 

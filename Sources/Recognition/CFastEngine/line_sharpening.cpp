@@ -17,12 +17,6 @@ namespace fast {
 
 namespace {
 
-Pix *sharpen(Pix *, int reach, float strength);
-Pix *sharpen_any(Pix *, int reach, float strength, int direction);
-
-const Replaced<Pix *(Pix *, int, float)> library_sharpen("pixUnsharpMaskingGray2D", sharpen);
-const Replaced<Pix *(Pix *, int, float, int)> library_sharpen_any("pixUnsharpMaskingFast", sharpen_any);
-
 // Grey pixels lie in words with the first one highest.
 void swap_words(const void *from, int count, void *to) {
     for (int i = 0; i < count; i++) {
@@ -116,7 +110,7 @@ bool is_usual(int reach, float strength) { return (reach == 1 || reach == 2) && 
 
 Pix *sharpen(Pix *image, int reach, float strength) {
     if (image == nullptr || pixGetDepth(image) != 8 || pixGetColormap(image) != nullptr || !is_usual(reach, strength))
-        return library_sharpen(image, reach, strength);
+        return original<sharpen>(image, reach, strength);
     Pix *result = pixCreateTemplate(image);
     if (result == nullptr) return nullptr;
     (reach == 1 ? sharpen_grey<1> : sharpen_grey<2>)(image, strength, result);
@@ -126,7 +120,7 @@ Pix *sharpen(Pix *image, int reach, float strength) {
 Pix *sharpen_any(Pix *image, int reach, float strength, int direction) {
     if (image == nullptr || pixGetDepth(image) != 32 || pixGetSpp(image) == 4 || direction != L_BOTH_DIRECTIONS ||
         !is_usual(reach, strength))
-        return library_sharpen_any(image, reach, strength, direction);
+        return original<sharpen_any>(image, reach, strength, direction);
     Pix *result = pixCreate(pixGetWidth(image), pixGetHeight(image), 32);
     if (result == nullptr) return nullptr;
     pixCopyResolution(result, image);
@@ -134,6 +128,9 @@ Pix *sharpen_any(Pix *image, int reach, float strength, int direction) {
         (reach == 1 ? sharpen_colour<1> : sharpen_colour<2>)(image, shift, strength, result);
     return result;
 }
+
+const Replaced<sharpen> replaced_sharpen("pixUnsharpMaskingGray2D");
+const Replaced<sharpen_any> replaced_sharpen_any("pixUnsharpMaskingFast");
 
 }  // namespace
 

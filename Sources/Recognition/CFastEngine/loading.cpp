@@ -22,29 +22,6 @@ namespace {
 using Text = std::string;
 using Texts = std::vector<std::string>;
 
-bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
-    const Texts *names, const Texts *values, bool is_checked, void *data);
-bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
-    const Texts *names, const Texts *values, bool is_checked, void *data);
-bool load_network(void *network, const library::Parameters *parameters, const Text &language, void *data);
-void load_look_alikes(void *table, const void *known, void *file, int debug_level, bool is_learning, void *characters);
-
-// Up to 5.5.2, and from 5.5.3 on.
-Replaced<decltype(load_language)> library_load_language(
-    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEES8_"
-    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
-    load_language, Presence::depends_on_build);
-Replaced<decltype(load_language_alone)> library_load_language_alone(
-    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
-    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
-    load_language_alone, Presence::depends_on_build);
-Replaced<decltype(load_network)> library_load_network(
-    "_ZN9tesseract14LSTMRecognizer4LoadEPKNS_13ParamsVectorsERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEPNS_"
-    "15TessdataManagerE",
-    load_network);
-Replaced<void(void *, const void *, void *, int, bool, void *)> library_load_look_alikes(
-    "_ZN9tesseract13UnicharAmbigs17LoadUnicharAmbigsERKNS_10UNICHARSETEPNS_5TFileEibPS1_", load_look_alikes);
-
 constexpr int network_only = 1;
 
 // Whether a network alone reads the language that this thread loads.
@@ -64,7 +41,7 @@ bool loading(Load load) {
 bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data) {
     return loading([&] {
-        return library_load_language(
+        return original<load_language>(
             engine, program, language, mode, configurations, count, names, values, is_checked, data);
     });
 }
@@ -72,12 +49,12 @@ bool load_language(void *engine, const Text &program, const Text &language, int 
 bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data) {
     return loading([&] {
-        return library_load_language_alone(engine, language, mode, configurations, count, names, values, is_checked, data);
+        return original<load_language_alone>(engine, language, mode, configurations, count, names, values, is_checked, data);
     });
 }
 
 bool load_network(void *network, const library::Parameters *parameters, const Text &language, void *data) {
-    const bool is_loaded = library_load_network(network, parameters, language, data);
+    const bool is_loaded = original<load_network>(network, parameters, language, data);
     // Not the mode that was asked for: by now the default has become one that suits the model.
     const auto says_so = [](const library::Parameter<int32_t> *parameter) {
         return std::strcmp(parameter->name, "tessedit_ocr_engine_mode") == 0 && parameter->value == network_only;
@@ -87,16 +64,29 @@ bool load_network(void *network, const library::Parameters *parameters, const Te
 }
 
 void load_look_alikes(void *table, const void *known, void *file, int debug_level, bool is_learning, void *characters) {
-    if (!is_for_network) library_load_look_alikes(table, known, file, debug_level, is_learning, characters);
+    if (!is_for_network) original<load_look_alikes>(table, known, file, debug_level, is_learning, characters);
 }
+
+// Up to 5.5.2, and from 5.5.3 on.
+Replaced<load_language> replaced_load_language(
+    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEES8_"
+    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE", Presence::depends_on_build);
+Replaced<load_language_alone> replaced_load_language_alone(
+    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
+    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE", Presence::depends_on_build);
+Replaced<load_network> replaced_load_network(
+    "_ZN9tesseract14LSTMRecognizer4LoadEPKNS_13ParamsVectorsERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEPNS_"
+    "15TessdataManagerE");
+Replaced<load_look_alikes> replaced_load_look_alikes(
+    "_ZN9tesseract13UnicharAmbigs17LoadUnicharAmbigsERKNS_10UNICHARSETEPNS_5TFileEibPS1_");
 
 }  // namespace
 
 void load_less() {
-    library_load_language.use(true);
-    library_load_language_alone.use(true);
-    library_load_network.use(true);
-    library_load_look_alikes.use(true);
+    replaced_load_language.use(true);
+    replaced_load_language_alone.use(true);
+    replaced_load_network.use(true);
+    replaced_load_look_alikes.use(true);
 }
 
 bool has_loaded_classifier() { return has_classifier; }

@@ -21,12 +21,6 @@ namespace fast {
 
 namespace {
 
-l_ok binarise(Pix *, int reach, float factor, int columns, int rows, Pix **thresholds, Pix **result);
-Pix *darker_than(Pix *, int threshold);
-
-const Replaced<decltype(binarise)> library_binarise("pixSauvolaBinarizeTiled", binarise);
-const Replaced<decltype(darker_than)> library_darker_than("pixThresholdToBinary", darker_than);
-
 // Sums of squares must fit into 32 bits.
 constexpr int reach_limit = 127;
 
@@ -54,7 +48,7 @@ void compare_row(const l_uint32 *pixels, int width, Limits limits, l_uint32 *bit
 }
 
 Pix *darker_than(Pix *image, int threshold) {
-    if (!is_grey(image) || threshold < 0 || threshold > 255) return library_darker_than(image, threshold);
+    if (!is_grey(image) || threshold < 0 || threshold > 255) return original<darker_than>(image, threshold);
     Pix *const result = pixCreateNoInit(pixGetWidth(image), pixGetHeight(image), 1);
     if (result == nullptr) return nullptr;
     pixCopyResolution(result, image);
@@ -158,6 +152,8 @@ l_ok slide(Pix *page, int reach, float factor, Pix **thresholds, Pix **result) {
     return 0;
 }
 
+l_ok binarise(Pix *, int reach, float factor, int columns, int rows, Pix **thresholds, Pix **result);
+
 // Releases of leptonica have rounded in different ways, and the page with which the engine starts does not come here.
 bool rounds_alike() {
     constexpr int size = 96, reach = 3;
@@ -165,7 +161,7 @@ bool rounds_alike() {
     Pix *sample = pixCreate(size, size, 8), *images[4] = {};
     for (int i = 0; sample != nullptr && i < size * size; i++) pixSetPixel(sample, i % size, i / size, 255 - i * i % (2 + i / 40));
     int are_equal[2] = {};
-    if (sample != nullptr && library_binarise(sample, reach, factor, 2, 2, &images[0], &images[1]) == 0 &&
+    if (sample != nullptr && original<binarise>(sample, reach, factor, 2, 2, &images[0], &images[1]) == 0 &&
         slide(sample, reach, factor, &images[2], &images[3]) == 0) {
         for (int i = 0; i < 2; i++) pixEqual(images[i], images[i + 2], &are_equal[i]);
     }
@@ -181,9 +177,12 @@ l_ok binarise(Pix *page, int reach, float factor, int columns, int rows, Pix **t
     const bool is_usual = is_grey(page) && thresholds != nullptr && result != nullptr && reach >= 2 && reach <= reach_limit &&
                           factor >= 0 && factor <= 1 && columns > 1 && rows > 1 &&
                           pixGetWidth(page) / columns >= reach + 2 && pixGetHeight(page) / rows >= reach + 2;
-    if (!is_alike || !is_usual) return library_binarise(page, reach, factor, columns, rows, thresholds, result);
+    if (!is_alike || !is_usual) return original<binarise>(page, reach, factor, columns, rows, thresholds, result);
     return slide(page, reach, factor, thresholds, result);
 }
+
+const Replaced<binarise> replaced_binarise("pixSauvolaBinarizeTiled");
+const Replaced<darker_than> replaced_darker_than("pixThresholdToBinary");
 
 }  // namespace
 

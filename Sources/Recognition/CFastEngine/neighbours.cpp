@@ -21,11 +21,6 @@ using library::Link;
 
 enum Side { to_left, below, to_right, above };
 
-int find_neighbour(const Grid *, Side, bool is_leader, Blob *);
-
-const Replaced<decltype(find_neighbour)> library_find_neighbour(
-    "_ZN9tesseract11StrokeWidth17FindGoodNeighbourENS_16BlobNeighbourDirEbPNS_8BLOBNBOXE", find_neighbour,
-    Presence::depends_on_build);
 const Borrowed<bool(const Blob *, const Blob *, double share, double pixels)> has_similar_strokes(
     "_ZNK9tesseract8BLOBNBOX19MatchingStrokeWidthERKS0_dd");
 
@@ -111,11 +106,11 @@ int find_on(const Grid &grid, bool is_leader, Blob &blob, const Bounds &searched
 int find_neighbour(const Grid *grid, Side side, bool is_leader, Blob *blob) {
     Bounds box = blob->bounds;
     const int width = box.right - box.left, height = box.top - box.bottom;
-    if (width <= 0 || height <= 0) return library_find_neighbour(grid, side, is_leader, blob);
+    if (width <= 0 || height <= 0) return original<find_neighbour>(grid, side, is_leader, blob);
     const int reach = std::max(static_cast<int>(std::sqrt(static_cast<double>(width * height)) * 2.5), grid->cell_size);
     // The library's coordinates would wrap around.
     if (std::max(box.right, box.top) + reach > INT16_MAX || std::min(box.left, box.bottom) - reach < INT16_MIN)
-        return library_find_neighbour(grid, side, is_leader, blob);
+        return original<find_neighbour>(grid, side, is_leader, blob);
     switch (side) {
     case to_left: box.left -= reach; return find_on<to_left>(*grid, is_leader, *blob, box);
     case below: box.bottom -= reach; return find_on<below>(*grid, is_leader, *blob, box);
@@ -124,6 +119,9 @@ int find_neighbour(const Grid *grid, Side side, bool is_leader, Blob *blob) {
     }
     return 0;
 }
+
+const Replaced<find_neighbour> replaced_find_neighbour(
+    "_ZN9tesseract11StrokeWidth17FindGoodNeighbourENS_16BlobNeighbourDirEbPNS_8BLOBNBOXE", Presence::depends_on_build);
 
 }  // namespace
 

@@ -25,13 +25,6 @@ using library::Activations;
 using library::Layer;
 using library::Shape;
 
-// `debug`, input, transposed input (for training), scratch memory, output.
-using Forward = void(Layer *, bool, const Activations &, const void *, void *, Activations *);
-
-void forward(Layer *, bool, const Activations &, const void *, void *, Activations *);
-
-const Replaced<Forward> library_forward(
-    "_ZN9tesseract6Series7ForwardEbRKNS_9NetworkIOEPKNS_15TransposedArrayEPNS_14NetworkScratchEPS1_", forward);
 const Borrowed<void(Activations *, bool, const void *, int)> resize(
     "_ZN9tesseract9NetworkIO11ResizeToMapEbRKNS_9StrideMapEi");
 const Borrowed<float[Curve::last + 1]> tanh_table("_ZN9tesseract9TanhTableE");
@@ -150,13 +143,14 @@ bool run(Layer *layer, const Networks::Entry &known, const Activations &input, c
     return true;
 }
 
+// `transposed` is the input for training.
 void forward(
     Layer *layer, bool debug, const Activations &input, const void *transposed, void *scratch, Activations *output) {
     // A network the library runs comes here again for each group of layers inside it.
     static thread_local bool is_inside = false;
     const auto run_library = [&](const Activations &line) {
         const bool was_inside = std::exchange(is_inside, true);
-        library_forward(layer, debug, line, transposed, scratch, output);
+        original<forward>(layer, debug, line, transposed, scratch, output);
         is_inside = was_inside;
     };
     const auto run_ours = [&](const auto &table) {
@@ -168,6 +162,9 @@ void forward(
     };
     if (!(input.is_whole() ? run_ours(input.whole()) : run_ours(input.real()))) run_library(input);
 }
+
+const Replaced<forward> replaced_forward(
+    "_ZN9tesseract6Series7ForwardEbRKNS_9NetworkIOEPKNS_15TransposedArrayEPNS_14NetworkScratchEPS1_");
 
 }  // namespace
 

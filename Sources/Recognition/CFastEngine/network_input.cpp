@@ -18,10 +18,6 @@ namespace {
 
 using library::Activations;
 
-void copy_image(Activations *, int batch, library::Image, float black, float contrast, void *random);
-
-const Replaced<void(Activations *, int, library::Image, float, float, void *)> library_copy_image(
-    "_ZN9tesseract9NetworkIO11Copy2DImageEiNS_5ImageEffPNS_5TRandE", copy_image);
 const Borrowed<void(Activations *, int, int, int, float, float)> set_pixel("_ZN9tesseract9NetworkIO8SetPixelEiiiff");
 
 void copy_image(Activations *input, int batch, library::Image image, float black, float contrast, void *random) {
@@ -31,7 +27,7 @@ void copy_image(Activations *input, int batch, library::Image image, float black
     const auto copy = [&](const auto &table) {
         if (batch != 0 || table.columns != 1 || pixGetDepth(pixels) != 8 || size[0] != 1 || size[1] != height ||
             size[2] != width || table.rows < width * height || width * height < 256)
-            return library_copy_image(input, batch, image, black, contrast, random);
+            return original<copy_image>(input, batch, image, black, contrast, random);
 
         decltype(table.empty) values[256];
         for (int grey = 0; grey < 256; grey++) {
@@ -46,6 +42,8 @@ void copy_image(Activations *input, int batch, library::Image image, float black
     };
     input->is_whole() ? copy(input->whole()) : copy(input->real());
 }
+
+const Replaced<copy_image> replaced_copy_image("_ZN9tesseract9NetworkIO11Copy2DImageEiNS_5ImageEffPNS_5TRandE");
 
 }  // namespace
 

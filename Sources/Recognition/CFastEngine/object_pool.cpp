@@ -147,22 +147,18 @@ void deallocate(void *object) {
     while (!returned.compare_exchange_weak(link->next, link, std::memory_order_release, std::memory_order_relaxed)) {}
 }
 
-int recognise(void *api, void *monitor);
-bool detect(void *api, void *results);
-
-const Replaced<decltype(recognise)> library_recognise("_ZN9tesseract11TessBaseAPI9RecognizeEPNS_10ETEXT_DESCE", recognise);
-const Replaced<decltype(detect)> library_detect(
-    "_ZN9tesseract11TessBaseAPI8DetectOSEPNS_9OSResultsE", detect, Presence::depends_on_build);
-
 int recognise(void *api, void *monitor) {
     const PooledAllocation pooled;
-    return library_recognise(api, monitor);
+    return original<recognise>(api, monitor);
 }
 
 bool detect(void *api, void *results) {
     const PooledAllocation pooled;
-    return library_detect(api, results);
+    return original<detect>(api, results);
 }
+
+const Replaced<recognise> replaced_recognise("_ZN9tesseract11TessBaseAPI9RecognizeEPNS_10ETEXT_DESCE");
+const Replaced<detect> replaced_detect("_ZN9tesseract11TessBaseAPI8DetectOSEPNS_9OSResultsE", Presence::depends_on_build);
 
 }  // namespace
 

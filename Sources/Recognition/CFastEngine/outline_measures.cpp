@@ -18,18 +18,6 @@ using library::Bounds;
 using library::Outline;
 using library::OutlinedBlob;
 
-int32_t outer_area(const Outline *);
-int32_t area(const Outline *);
-int16_t turning(const Outline *);
-Bounds bounds(const OutlinedBlob *);
-void find_extent(const OutlinedBlob *, float bottom, float top, float &left, float &right);
-
-const Replaced<decltype(outer_area)> library_outer_area("_ZNK9tesseract9C_OUTLINE10outer_areaEv", outer_area);
-const Replaced<decltype(area)> library_area("_ZNK9tesseract9C_OUTLINE4areaEv", area);
-const Replaced<decltype(turning)> library_turning("_ZNK9tesseract9C_OUTLINE14turn_directionEv", turning);
-const Replaced<decltype(bounds)> library_bounds("_ZNK9tesseract6C_BLOB12bounding_boxEv", bounds);
-const Replaced<decltype(find_extent)> library_find_extent("_ZN9tesseract18find_cblob_hlimitsEPNS_6C_BLOBEffRfS2_", find_extent);
-
 // Visits a ring of outlines that is known by its end.
 template <typename Visit>
 void visit_all(const Outline *last, Visit visit) {
@@ -57,7 +45,7 @@ int32_t enclosed(const Outline &outline) {
     return total;
 }
 
-int32_t outer_area(const Outline *outline) { return outline->step_count == 0 ? library_outer_area(outline) : enclosed(*outline); }
+int32_t outer_area(const Outline *outline) { return outline->step_count == 0 ? original<outer_area>(outline) : enclosed(*outline); }
 
 // Holes run the other way round, and take their area away.
 int32_t area(const Outline *outline) {
@@ -70,7 +58,7 @@ int32_t area(const Outline *outline) {
 int16_t turning(const Outline *outline) {
     const uint8_t *const steps = outline->steps.data();
     const int count = outline->step_count;
-    if (count == 0) return library_turning(outline);
+    if (count == 0) return original<turning>(outline);
     Step last = step_at(steps, count - 1);
     int quarters = 0, i = 0;
     for (; i + 4 <= count; i += 4) {
@@ -78,7 +66,7 @@ int16_t turning(const Outline *outline) {
         last = step_at(steps, i + 3);
     }
     for (; i < count; i++) quarters += quarter_turns(std::exchange(last, step_at(steps, i)), step_at(steps, i));
-    return std::abs(quarters) == 4 ? 32 * quarters : library_turning(outline);
+    return std::abs(quarters) == 4 ? 32 * quarters : original<turning>(outline);
 }
 
 Bounds bounds(const OutlinedBlob *blob) {
@@ -93,7 +81,7 @@ Bounds bounds(const OutlinedBlob *blob) {
 
 // Of the corners that lie between two heights.
 void find_extent(const OutlinedBlob *blob, float bottom, float top, float &left, float &right) {
-    if (!(std::fabs(bottom) < 1e9f && std::fabs(top) < 1e9f)) return library_find_extent(blob, bottom, top, left, right);
+    if (!(std::fabs(bottom) < 1e9f && std::fabs(top) < 1e9f)) return original<find_extent>(blob, bottom, top, left, right);
     const int lowest = static_cast<int>(std::ceil(bottom)), highest = static_cast<int>(std::floor(top));
     int least = INT32_MAX, greatest = -INT32_MAX;
     visit_all(blob->last_outline, [&](const Outline &outline) {
@@ -121,6 +109,12 @@ void find_extent(const OutlinedBlob *blob, float bottom, float top, float &left,
     left = static_cast<float>(least);
     right = static_cast<float>(greatest);
 }
+
+const Replaced<outer_area> replaced_outer_area("_ZNK9tesseract9C_OUTLINE10outer_areaEv");
+const Replaced<area> replaced_area("_ZNK9tesseract9C_OUTLINE4areaEv");
+const Replaced<turning> replaced_turning("_ZNK9tesseract9C_OUTLINE14turn_directionEv");
+const Replaced<bounds> replaced_bounds("_ZNK9tesseract6C_BLOB12bounding_boxEv");
+const Replaced<find_extent> replaced_find_extent("_ZN9tesseract18find_cblob_hlimitsEPNS_6C_BLOBEffRfS2_");
 
 }  // namespace
 

@@ -24,11 +24,6 @@ using library::Corner;
 using library::Image;
 using library::Region;
 
-void trace_outlines(Image page, Region *region, void *outlines);
-
-const Replaced<void(Image, Region *, void *)> library_trace_outlines(
-    "_ZN9tesseract11block_edgesENS_5ImageEPNS_5PDBLKEPNS_12C_OUTLINE_ITE", trace_outlines);
-
 // A step along the side of a pixel, in a ring of them; until the ring is closed, its ends know each other.
 struct Step {
     int16_t x, y;  // where it begins
@@ -46,19 +41,9 @@ const Borrowed<void(Step *, void *)> complete_outline(
 // The library walks around every outline to see whether it is closed and neither too short nor too long. Here that is known.
 constexpr int least_length = 8, greatest_length = 16000, accepted = 3;
 
-int check_outline(Step *start);
-
-const Replaced<decltype(check_outline)> library_check_outline(
-    "_ZN9tesseract16check_path_legalEPNS_9CRACKEDGEE", check_outline, Presence::depends_on_build);
-
 thread_local const Step *checked_outline = nullptr;
 
-int check_outline(Step *start) { return start == checked_outline ? accepted : library_check_outline(start); }
-
-int16_t survey(Step *&start, library::Point &least, library::Point &greatest);
-
-const Replaced<decltype(survey)> library_survey(
-    "_ZN9tesseract17loop_bounding_boxERPNS_9CRACKEDGEERNS_6ICOORDES4_", survey, Presence::depends_on_build);
+int check_outline(Step *start) { return start == checked_outline ? accepted : original<check_outline>(start); }
 
 // Finds the box and the length of a ring, and makes the leftmost of its highest corners the start; without branches, which
 // would be mispredicted at most turns.
@@ -217,7 +202,7 @@ void trace_outlines(Image page, Region *region, void *outlines) {
                                region->bounds.right == width && region->bounds.top == height &&
                                is_upright(region->last_on_left, 0, height) &&
                                is_upright(region->last_on_right, width, height);
-    if (!is_whole_page) return library_trace_outlines(page, region, outlines);
+    if (!is_whole_page) return original<trace_outlines>(page, region, outlines);
 
     const int words = width / 32 + 1;
     std::vector<uint32_t> above(words), row(words);
@@ -234,6 +219,11 @@ void trace_outlines(Image page, Region *region, void *outlines) {
         row.swap(above);
     }
 }
+
+const Replaced<trace_outlines> replaced_trace_outlines("_ZN9tesseract11block_edgesENS_5ImageEPNS_5PDBLKEPNS_12C_OUTLINE_ITE");
+const Replaced<check_outline> replaced_check_outline("_ZN9tesseract16check_path_legalEPNS_9CRACKEDGEE", Presence::depends_on_build);
+const Replaced<survey> replaced_survey(
+    "_ZN9tesseract17loop_bounding_boxERPNS_9CRACKEDGEERNS_6ICOORDES4_", Presence::depends_on_build);
 
 }  // namespace
 

@@ -15,17 +15,6 @@ namespace fast {
 
 namespace {
 
-Pix *copy(Pix *target, const Pix *);
-
-const Replaced<Pix *(Pix *, const Pix *)> library_copy("pixCopy", copy);
-
-void set_page(void *thresholder, library::Image);
-bool binarise(void *thresholder, library::Image *result);
-
-const Replaced<decltype(set_page)> library_set_page("_ZN9tesseract16ImageThresholder8SetImageENS_5ImageE", set_page);
-const Replaced<decltype(binarise)> library_binarise(
-    "_ZN9tesseract16ImageThresholder14ThresholdToPixEPNS_5ImageE", binarise, Presence::depends_on_build);
-
 // The thresholder only reads the grey and coloured copies that it makes, so they can share the pixels of their originals.
 thread_local bool is_in_thresholder = false;
 
@@ -36,16 +25,16 @@ struct InThresholder {
 
 void set_page(void *thresholder, library::Image page) {
     const InThresholder scope;
-    library_set_page(thresholder, page);
+    original<set_page>(thresholder, page);
 }
 
 bool binarise(void *thresholder, library::Image *result) {
     const InThresholder scope;
-    return library_binarise(thresholder, result);
+    return original<binarise>(thresholder, result);
 }
 
 Pix *copy(Pix *target, const Pix *image) {
-    if (target != nullptr || image == nullptr) return library_copy(target, image);
+    if (target != nullptr || image == nullptr) return original<copy>(target, image);
     if (is_in_thresholder && pixGetDepth(image) >= 8) return pixClone(const_cast<Pix *>(image));
     target = pixCreateTemplateNoInit(image);
     if (target == nullptr) return nullptr;
@@ -54,13 +43,9 @@ Pix *copy(Pix *target, const Pix *image) {
     return target;
 }
 
-Pix *blend(Pix *, l_uint32 background);
-
-const Replaced<decltype(blend)> library_blend("pixAlphaBlendUniform", blend);
-
 // An alpha channel of a scan is nearly always opaque.
 Pix *blend(Pix *image, l_uint32 background) {
-    if (image == nullptr || pixGetDepth(image) != 32 || pixGetSpp(image) != 4) return library_blend(image, background);
+    if (image == nullptr || pixGetDepth(image) != 32 || pixGetSpp(image) != 4) return original<blend>(image, background);
     Pix *result = pixCreateTemplateNoInit(image);
     if (result == nullptr) return nullptr;
     const l_uint32 *const from = pixGetData(image);
@@ -73,15 +58,17 @@ Pix *blend(Pix *image, l_uint32 background) {
     pixSetSpp(result, 3);
     if (common == 255) return result;
     pixDestroy(&result);
-    return library_blend(image, background);
+    return original<blend>(image, background);
 }
+
+const Replaced<copy> replaced_copy("pixCopy");
+const Replaced<set_page> replaced_set_page("_ZN9tesseract16ImageThresholder8SetImageENS_5ImageE");
+const Replaced<binarise> replaced_binarise(
+    "_ZN9tesseract16ImageThresholder14ThresholdToPixEPNS_5ImageE", Presence::depends_on_build);
+const Replaced<blend> replaced_blend("pixAlphaBlendUniform");
 
 // Elsewhere the library's compiler may have fused additions with multiplications, and ours may do so at other places.
 #if defined(__x86_64__)
-
-Pix *make_grey(Pix *, float red, float green, float blue);
-
-const Replaced<Pix *(Pix *, float, float, float)> library_make_grey("pixConvertRGBToGray", make_grey);
 
 Pix *make_grey(Pix *image, float red, float green, float blue) {
     if (image != nullptr && red == 0 && green == 0 && blue == 0) {
@@ -91,7 +78,7 @@ Pix *make_grey(Pix *image, float red, float green, float blue) {
     }
     if (image == nullptr || pixGetDepth(image) != 32 || red < 0 || green < 0 || blue < 0 ||
         !(std::fabs(red + green + blue - 1) < 0.00005f))
-        return library_make_grey(image, red, green, blue);
+        return original<make_grey>(image, red, green, blue);
     const int width = pixGetWidth(image), height = pixGetHeight(image);
     Pix *result = pixCreateNoInit(width, height, 8);
     if (result == nullptr) return nullptr;
@@ -119,6 +106,8 @@ Pix *make_grey(Pix *image, float red, float green, float blue) {
     }
     return result;
 }
+
+const Replaced<make_grey> replaced_make_grey("pixConvertRGBToGray");
 
 #endif
 

@@ -8,6 +8,7 @@
 
 #include "beam_types.h"
 #include "borrowed.h"
+#include "library_types.h"
 
 namespace fast::walk {
 
@@ -77,14 +78,9 @@ struct Word : Link {
     bool is_part;
 };
 
-// Counted upwards.
-struct Box {
-    int16_t left, bottom, right, top;
-};
-
 struct TextRow {
     char lines[16];
-    Box box;
+    library::Bounds box;
     char geometry[56];
     const void *paragraph;
 };
@@ -166,5 +162,6 @@ static_assert(sizeof(Word) == 472 && sizeof(Reader) == 112);
 
 // Whether a new block begins, and whether blocks without words count.
 inline const Borrowed<void *(Iterator *, bool, bool)> forward("_ZN9tesseract11PAGE_RES_IT16internal_forwardEbb");
+inline const Borrowed<void(Reader *, int)> begin_word("_ZN9tesseract12PageIterator9BeginWordEi");
 
 }  // namespace fast::walk

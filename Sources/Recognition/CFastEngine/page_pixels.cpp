@@ -30,24 +30,6 @@ struct Direction {
     float x, y;
 };
 
-int count_black(Bounds box, const Bounds &page, const Direction &rotation, Image image);
-bool smooth(void *grid, int flow, Image mask, const Bounds &page, const Direction &rotation);
-l_ok find_edge(Pix *page, Box *box, int from, int *place);
-void count_values(Image image, int channel, int left, int top, int width, int height, int *histogram);
-void threshold(
-    const void *thresholder, Image image, int channels, const std::vector<int> &thresholds,
-    const std::vector<int> &above, Image *result);
-
-const Replaced<int(Bounds, const Bounds &, const Direction &, Image)> library_count_black(
-    "_ZN9tesseract9ImageFind23CountPixelsInRotatedBoxENS_4TBOXERKS1_RKNS_6FCOORDENS_5ImageE", count_black);
-const Replaced<decltype(smooth)> library_smooth(
-    "_ZN9tesseract16ColPartitionGrid20GridSmoothNeighboursENS_16BlobTextFlowTypeENS_5ImageERKNS_4TBOXERKNS_6FCOORDE", smooth);
-const Replaced<l_ok(Pix *, Box *, int, int *)> library_find_edge("pixScanForForeground", find_edge);
-const Replaced<void(Image, int, int, int, int, int, int *)> library_count_values(
-    "_ZN9tesseract13HistogramRectENS_5ImageEiiiiiPi", count_values);
-const Replaced<void(const void *, Image, int, const std::vector<int> &, const std::vector<int> &, Image *)>
-    library_threshold(
-        "_ZNK9tesseract16ImageThresholder18ThresholdRectToPixENS_5ImageEiRKSt6vectorIiSaIiEES6_PS1_", threshold);
 const Borrowed<void(const void *, int *, int *, int *, int *, int *, int *)> get_sizes(
     "_ZN9tesseract16ImageThresholder13GetImageSizesEPiS1_S1_S1_S1_S1_");
 
@@ -155,7 +137,7 @@ bool smooth(void *grid, int flow, Image mask, const Bounds &page, const Directio
     const struct End {
         ~End() { smoothing = nullptr; }
     } end;
-    return library_smooth(grid, flow, mask, page, rotation);
+    return original<smooth>(grid, flow, mask, page, rotation);
 }
 
 #if defined(__x86_64__)
@@ -171,7 +153,7 @@ Bounds between(int x, int y, int other_x, int other_y) {
 int count_black(Bounds box, const Bounds &page, const Direction &rotation, Image image) {
     const int x = static_cast<int>(rotation.x), y = static_cast<int>(rotation.y);
     const bool is_right_angle = x == rotation.x && y == rotation.y && x * x + y * y == 1;
-    if (!is_right_angle) return library_count_black(box, page, rotation, image);
+    if (!is_right_angle) return original<count_black>(box, page, rotation, image);
     const int left = std::max(box.left, page.left), right = std::min(box.right, page.right);
     const int bottom = std::max(box.bottom, page.bottom), top = std::min(box.top, page.top);
     if (left >= right || bottom >= top) return 0;
@@ -202,13 +184,13 @@ int count_black(Bounds box, const Bounds &page, const Direction &rotation, Image
 // The first place with a black pixel, coming from one side of a box.
 l_ok find_edge(Pix *page, Box *box, int from, int *place) {
     if (page == nullptr || box == nullptr || place == nullptr || pixGetDepth(page) != 1)
-        return library_find_edge(page, box, from, place);
+        return original<find_edge>(page, box, from, place);
     int left, top, width, height;
     boxGetGeometry(box, &left, &top, &width, &height);
     const int right = std::min(left + width, pixGetWidth(page)), bottom = std::min(top + height, pixGetHeight(page));
     left = std::max(left, 0);
     top = std::max(top, 0);
-    if (left >= right || top >= bottom) return library_find_edge(page, box, from, place);
+    if (left >= right || top >= bottom) return original<find_edge>(page, box, from, place);
 
     const Part part(page, left, top, right, bottom);
     *place = 0;
@@ -244,7 +226,7 @@ l_ok find_edge(Pix *page, Box *box, int from, int *place) {
         }
         return 1;
     default:
-        return library_find_edge(page, box, from, place);
+        return original<find_edge>(page, box, from, place);
     }
 }
 
@@ -307,7 +289,7 @@ void count_values(Image image, int channel, int left, int top, int width, int he
     const int depth = pixGetDepth(image.pixels), stride = pixGetWpl(image.pixels);
     if (depth == 32 && width > 0)
         return count_colours(image.pixels, std::clamp(channel, 0, 3), left, top, width, height, histogram);
-    if (depth != 8 || width < 8) return library_count_values(image, channel, left, top, width, height, histogram);
+    if (depth != 8 || width < 8) return original<count_values>(image, channel, left, top, width, height, histogram);
     const l_uint32 *row = pixGetData(image.pixels) + static_cast<std::ptrdiff_t>(top) * stride;
     const int first_word = (left + 3) / 4, end_word = (left + width) / 4;
     const ByteCounts counts = count_bytes(row + first_word, stride, end_word - first_word, height);
@@ -364,7 +346,7 @@ void threshold(
     const void *thresholder, Image image, int channels, const std::vector<int> &thresholds,
     const std::vector<int> &above, Image *result) {
     if (channels != 1 && channels != 4)
-        return library_threshold(thresholder, image, channels, thresholds, above, result);
+        return original<threshold>(thresholder, image, channels, thresholds, above, result);
     int left, top, width, height, image_width, image_height;
     get_sizes(thresholder, &left, &top, &width, &height, &image_width, &image_height);
     Pix *page = pixCreate(width, height, 1);
@@ -401,6 +383,15 @@ void threshold(
         }
     }
 }
+
+const Replaced<count_black> replaced_count_black(
+    "_ZN9tesseract9ImageFind23CountPixelsInRotatedBoxENS_4TBOXERKS1_RKNS_6FCOORDENS_5ImageE");
+const Replaced<smooth> replaced_smooth(
+    "_ZN9tesseract16ColPartitionGrid20GridSmoothNeighboursENS_16BlobTextFlowTypeENS_5ImageERKNS_4TBOXERKNS_6FCOORDE");
+const Replaced<find_edge> replaced_find_edge("pixScanForForeground");
+const Replaced<count_values> replaced_count_values("_ZN9tesseract13HistogramRectENS_5ImageEiiiiiPi");
+const Replaced<threshold> replaced_threshold(
+    "_ZNK9tesseract16ImageThresholder18ThresholdRectToPixENS_5ImageEiRKSt6vectorIiSaIiEES6_PS1_");
 
 }  // namespace
 

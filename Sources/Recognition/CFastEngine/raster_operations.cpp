@@ -12,10 +12,6 @@ namespace fast {
 
 namespace {
 
-l_ok combine(Pix *target, int left, int top, int width, int height, int operation, Pix *source, int source_left, int source_top);
-
-const Replaced<decltype(combine)> library_combine("pixRasterop", combine);
-
 // Narrower rectangles, such as letters, gain nothing.
 constexpr int least_bits = 256;
 
@@ -51,7 +47,7 @@ void combine_rows(const Rectangle &part, Operation operation) {
 
 l_ok combine(Pix *target, int left, int top, int width, int height, int operation, Pix *source, int source_left, int source_top) {
     const auto by_library = [&] {
-        return library_combine(target, left, top, width, height, operation, source, source_left, source_top);
+        return original<combine>(target, left, top, width, height, operation, source, source_left, source_top);
     };
     if (target == nullptr || source == nullptr || pixGetData(target) == pixGetData(source)) return by_library();
     const int64_t depth = pixGetDepth(target);
@@ -76,6 +72,8 @@ l_ok combine(Pix *target, int left, int top, int width, int height, int operatio
     }
     return 0;
 }
+
+const Replaced<combine> replaced_combine("pixRasterop");
 
 }  // namespace
 

@@ -4,6 +4,8 @@
 // direction of each of its words and their order. Where a line has no letter that is written from right to left, the
 // next word is the next.
 
+#include <tesseract/publictypes.h>
+
 #include <string>
 
 #include "detour.h"
@@ -13,25 +15,8 @@ namespace fast {
 
 namespace {
 
-using walk::Reader;
-using walk::Row;
-using walk::Word;
-
-// The library's numbers for parts of a page.
-enum Level { block, paragraph, line, word, symbol };
-
-bool next(Reader *, int level);
-bool is_at_beginning(const Reader *, int level);
-void append_marks(const Reader *, std::string *text);
-
-const ReplacedUntilRevised<bool(Reader *, int)> library_next(
-    "_ZN9tesseract14ResultIterator4NextENS_17PageIteratorLevelE", next);
-const ReplacedUntilRevised<bool(const Reader *, int)> library_is_at_beginning(
-    "_ZNK9tesseract14ResultIterator15IsAtBeginningOfENS_17PageIteratorLevelE", is_at_beginning);
-const ReplacedUntilRevised<void(const Reader *, std::string *)> library_append_marks(
-    "_ZNK9tesseract14ResultIterator17AppendSuffixMarksEPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE",
-    append_marks);
-const Borrowed<void(Reader *, int)> begin_word("_ZN9tesseract12PageIterator9BeginWordEi");
+using namespace walk;
+using tesseract::RIL_SYMBOL, tesseract::RIL_TEXTLINE, tesseract::RIL_WORD;
 
 bool is_plain(const Word &word) {
     if (word.characters == nullptr || word.text == nullptr) return true;
@@ -44,7 +29,7 @@ bool is_plain(const Word &word) {
 }
 
 bool is_plain(const Row &row) {
-    for (const Word &word : walk::Elements<const Word>(row.words))
+    for (const Word &word : Elements<const Word>(row.words))
         if (!word.is_part && !is_plain(word)) return false;
     return true;
 }
@@ -55,36 +40,42 @@ bool is_plain(const Reader &reader) {
 }
 
 bool next(Reader *reader, int level) {
-    if (!is_plain(*reader) || (level != word && level != symbol)) return library_next(reader, level);
-    if (level == symbol && reader->index + 1 < reader->length) {
+    if (!is_plain(*reader) || (level != RIL_WORD && level != RIL_SYMBOL)) return original<next>(reader, level);
+    if (level == RIL_SYMBOL && reader->index + 1 < reader->length) {
         begin_word(reader, reader->index + 1);
         reader->begins_other_direction = false;
         return true;
     }
-    const walk::Iterator &place = *reader->place;
-    if (!is_plain(*place.current.row)) return library_next(reader, level);
-    if (place.next.row != place.current.row) return library_next(reader, line);
-    walk::forward(reader->place, false, true);
+    const Iterator &place = *reader->place;
+    if (!is_plain(*place.current.row)) return original<next>(reader, level);
+    if (place.next.row != place.current.row) return original<next>(reader, RIL_TEXTLINE);
+    forward(reader->place, false, true);
     begin_word(reader, 0);
     reader->begins_other_direction = false;
     return true;
 }
 
 bool is_at_beginning(const Reader *reader, int level) {
-    if (!is_plain(*reader) || level == symbol) return library_is_at_beginning(reader, level);
+    if (!is_plain(*reader) || level == RIL_SYMBOL) return original<is_at_beginning>(reader, level);
     const bool begins_word = reader->length == 0 || reader->index == 0;
-    if (level == word || !begins_word) return begins_word;
-    const walk::Iterator &place = *reader->place;
+    if (level == RIL_WORD || !begins_word) return begins_word;
+    const Iterator &place = *reader->place;
     // What begins with the line needs a look at the line before.
     if (place.previous.row != place.current.row || !is_plain(*place.current.row))
-        return library_is_at_beginning(reader, level);
+        return original<is_at_beginning>(reader, level);
     return false;
 }
 
 // Marks that tell of a change of direction after a word.
 void append_marks(const Reader *reader, std::string *text) {
-    if (!is_plain(*reader) || !is_plain(*reader->place->current.row)) library_append_marks(reader, text);
+    if (!is_plain(*reader) || !is_plain(*reader->place->current.row)) original<append_marks>(reader, text);
 }
+
+const ReplacedUntilRevised<next> replaced_next("_ZN9tesseract14ResultIterator4NextENS_17PageIteratorLevelE");
+const ReplacedUntilRevised<is_at_beginning> replaced_is_at_beginning(
+    "_ZNK9tesseract14ResultIterator15IsAtBeginningOfENS_17PageIteratorLevelE");
+const ReplacedUntilRevised<append_marks> replaced_append_marks(
+    "_ZNK9tesseract14ResultIterator17AppendSuffixMarksEPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE");
 
 }  // namespace
 

@@ -17,10 +17,6 @@ namespace fast {
 
 namespace {
 
-Pix *fill_seeds(Pix *destination, Pix *seeds, Pix *mask, int connectivity);
-
-const Replaced<Pix *(Pix *, Pix *, Pix *, int)> library_fill_seeds("pixSeedfillBinary", fill_seeds);
-
 constexpr int round_limit = 40;
 
 // All of `mask` that is connected with `word`, a part of it.
@@ -99,7 +95,7 @@ private:
 Pix *fill_seeds(Pix *destination, Pix *seeds, Pix *mask, int connectivity) {
     if (seeds == nullptr || mask == nullptr || pixGetDepth(seeds) != 1 || pixGetDepth(mask) != 1 ||
         (connectivity != 4 && connectivity != 8))
-        return library_fill_seeds(destination, seeds, mask, connectivity);
+        return original<fill_seeds>(destination, seeds, mask, connectivity);
     destination = pixCopy(destination, seeds);
     if (destination == nullptr) return nullptr;
     pixSetPadBits(destination, 0);
@@ -107,6 +103,8 @@ Pix *fill_seeds(Pix *destination, Pix *seeds, Pix *mask, int connectivity) {
     Filling(destination, mask, connectivity == 8).run();
     return destination;
 }
+
+const Replaced<fill_seeds> replaced_fill_seeds("pixSeedfillBinary");
 
 }  // namespace
 

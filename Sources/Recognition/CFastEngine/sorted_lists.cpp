@@ -14,15 +14,9 @@ using library::Link;
 using library::List;
 using Comparator = int(const void *, const void *);
 
-bool add_sorted(List *, Comparator *, bool is_unique, void *data);
-
-// From 5.5.1 on, lists are templates, and this is part of its callers.
-const Replaced<bool(List *, Comparator *, bool, void *)> library_add_sorted(
-    "_ZN9tesseract5CLIST10add_sortedEPFiPKvS2_EbPv", add_sorted, Presence::depends_on_build);
-
 bool add_sorted(List *list, Comparator *compare, bool is_unique, void *data) {
     Link *const last = list->last;
-    if (last == nullptr) return library_add_sorted(list, compare, is_unique, data);
+    if (last == nullptr) return original<add_sorted>(list, compare, is_unique, data);
     Link *before = last;
     bool is_end = compare(&last->data, &data) < 0;
     if (!is_end) {
@@ -40,6 +34,9 @@ bool add_sorted(List *list, Comparator *compare, bool is_unique, void *data) {
     if (is_end) list->last = before->next;
     return true;
 }
+
+// From 5.5.1 on, lists are templates, and this is part of its callers.
+const Replaced<add_sorted> replaced_add_sorted("_ZN9tesseract5CLIST10add_sortedEPFiPKvS2_EbPv", Presence::depends_on_build);
 
 }  // namespace
 

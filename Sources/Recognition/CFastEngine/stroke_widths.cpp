@@ -22,11 +22,6 @@ namespace {
 using library::Blob;
 using library::Image;
 
-void set_stroke_widths(Image page, Blob *blob);
-
-const ReplacedUntilRevised<void(Image, Blob *)> library_set_stroke_widths(
-    "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE", set_stroke_widths);
-
 // Widths from 0 to `last`, which also stands for all that is more.
 class Widths {
 public:
@@ -188,7 +183,7 @@ void set_stroke_widths(Image page, Blob *blob) {
     const int width = blob->bounds.right - left, height = blob->bounds.top - blob->bounds.bottom;
     const bool is_within = left >= 0 && top >= 0 && width > 0 && height > 0 &&
                            left + width <= pixGetWidth(page.pixels) && top + height <= pixGetHeight(page.pixels);
-    if (!is_within) return library_set_stroke_widths(page, blob);
+    if (!is_within) return original<set_stroke_widths>(page, blob);
     Widths horizontal(width), vertical(height);
     measure(Levels(page.pixels, left, top, width, height), horizontal, vertical);
 
@@ -205,6 +200,9 @@ void set_stroke_widths(Image page, Blob *blob) {
         blob->horizontal_stroke = horizontal.median();
     }
 }
+
+const ReplacedUntilRevised<set_stroke_widths> replaced_set_stroke_widths(
+    "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE");
 
 }  // namespace
 

@@ -28,11 +28,6 @@ struct Finder {
 
 static_assert(offsetof(Finder, partitions) == 16);
 
-bool are_one_table(Finder *finder, const Bounds &one, const Bounds &other);
-
-const ReplacedUntilRevised<bool(Finder *, const Bounds &, const Bounds &)> library_are_one_table(
-    "_ZN9tesseract11TableFinder16BelongToOneTableERKNS_4TBOXES3_", are_one_table);
-
 bool touch(const Bounds &one, const Bounds &other) {
     return one.left <= other.right && one.right >= other.left && one.bottom <= other.top && one.top >= other.bottom;
 }
@@ -62,6 +57,8 @@ bool are_one_table(Finder *finder, const Bounds &one, const Bounds &other) {
     }
     return false;
 }
+
+const ReplacedUntilRevised<are_one_table> replaced_are_one_table("_ZN9tesseract11TableFinder16BelongToOneTableERKNS_4TBOXES3_");
 
 }  // namespace
 

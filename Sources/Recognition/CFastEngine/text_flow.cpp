@@ -21,13 +21,6 @@ namespace {
 using library::Blob;
 using library::Bounds;
 
-void find_flow(void *analysis, Blob *blob);
-void smooth_flow(void *analysis, tesseract::PageSegMode mode, bool is_again, Blob *blob);
-
-const Replaced<void(void *, Blob *)> library_find_flow(
-    "_ZN9tesseract11StrokeWidth17SetNeighbourFlowsEPNS_8BLOBNBOXE", find_flow);
-const Replaced<void(void *, tesseract::PageSegMode, bool, Blob *)> library_smooth_flow(
-    "_ZN9tesseract11StrokeWidth20SmoothNeighbourTypesENS_11PageSegModeEbPNS_8BLOBNBOXE", smooth_flow);
 const Borrowed<bool(Blob *)> has_flow_by_itself("_ZN9tesseract8BLOBNBOX22DefiniteIndividualFlowEv");
 const Borrowed<library::Parameter<int32_t>> debugging("_ZN9tesseract21textord_debug_tabfindE");
 
@@ -99,7 +92,7 @@ int longest_side(const Bounds &bounds) {
 }
 
 void find_flow(void *analysis, Blob *blob) {
-    if (debugging->value >= 2) return library_find_flow(analysis, blob);
+    if (debugging->value >= 2) return original<find_flow>(analysis, blob);
     if (has_flow_by_itself(blob)) return;
     const Neighbours neighbours(blob, 3);
     int horizontal = 0, vertical = 0;
@@ -123,7 +116,7 @@ void find_flow(void *analysis, Blob *blob) {
 void smooth_flow(void *analysis, tesseract::PageSegMode mode, bool is_again, Blob *blob) {
     // Other modes may know the flow beforehand.
     if (debugging->value >= 2 || !tesseract::PSM_ORIENTATION_ENABLED(mode))
-        return library_smooth_flow(analysis, mode, is_again, blob);
+        return original<smooth_flow>(analysis, mode, is_again, blob);
     if (!is_again && !(blob->may_be_vertical && blob->may_be_horizontal)) return;
     int horizontal = 0, vertical = 0;
     for (const Blob *neighbour : Neighbours(blob, 2)) {
@@ -134,6 +127,10 @@ void smooth_flow(void *analysis, tesseract::PageSegMode mode, bool is_again, Blo
     blob->may_be_horizontal = horizontal > vertical;
     blob->may_be_vertical = vertical > horizontal;
 }
+
+const Replaced<find_flow> replaced_find_flow("_ZN9tesseract11StrokeWidth17SetNeighbourFlowsEPNS_8BLOBNBOXE");
+const Replaced<smooth_flow> replaced_smooth_flow(
+    "_ZN9tesseract11StrokeWidth20SmoothNeighbourTypesENS_11PageSegModeEbPNS_8BLOBNBOXE");
 
 }  // namespace
 

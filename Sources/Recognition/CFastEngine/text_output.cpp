@@ -11,27 +11,11 @@ namespace fast {
 
 namespace {
 
-using walk::Block;
-using walk::Iterator;
-using walk::Place;
-using walk::Reader;
-using walk::Row;
-using walk::Word;
-
-void *restart_row(Iterator *);
-void restart_paragraph(Reader *);
-bool is_in_first_row(const Reader *);
-
-const ReplacedUntilRevised<void *(Iterator *)> library_restart_row("_ZN9tesseract11PAGE_RES_IT11restart_rowEv", restart_row);
-const ReplacedUntilRevised<void(Reader *)> library_restart_paragraph(
-    "_ZN9tesseract12PageIterator16RestartParagraphEv", restart_paragraph);
-const ReplacedUntilRevised<bool(const Reader *)> library_is_in_first_row(
-    "_ZNK9tesseract12PageIterator32IsWithinFirstTextlineOfParagraphEv", is_in_first_row);
-const Borrowed<void(Reader *, int)> begin_word("_ZN9tesseract12PageIterator9BeginWordEi");
+using namespace walk;
 
 Word *last_word(const Row &row) {
     Word *found = nullptr;
-    for (Word &word : walk::Elements<Word>(row.words))
+    for (Word &word : Elements<Word>(row.words))
         if (!word.is_part) found = &word;
     return found;
 }
@@ -47,7 +31,7 @@ Place word_before_in_block(Block *block, const Row *row) {
 }
 
 // The last word of the blocks before one; none if it is the first with words.
-Place word_before_block(const walk::Page &page, Block *block) {
+Place word_before_block(const Page &page, Block *block) {
     while (block != page.blocks.first()) {
         block = static_cast<Block *>(before(page.blocks, block));
         auto *const last = static_cast<Row *>(block->rows.last);
@@ -65,18 +49,18 @@ void go_to(Iterator &iterator, const Place &place, bool counts_gaps) {
     iterator.rows.start(place.block->rows, place.row);
     iterator.words.start(place.row->words, place.word);
     iterator.previous = iterator.current = iterator.next = {};
-    walk::forward(&iterator, false, counts_gaps);
-    walk::forward(&iterator, false, counts_gaps);
+    forward(&iterator, false, counts_gaps);
+    forward(&iterator, false, counts_gaps);
 }
 
 void *restart_row(Iterator *iterator) {
     const Place here = iterator->current;
-    if (here.row == nullptr) return library_restart_row(iterator);
+    if (here.row == nullptr) return original<restart_row>(iterator);
     Place place = word_before_in_block(here.block, here.row);
     if (place.word == nullptr) place = word_before_block(*iterator->page, here.block);
-    if (place.word == nullptr) return library_restart_row(iterator);
+    if (place.word == nullptr) return original<restart_row>(iterator);
     go_to(*iterator, place, false);
-    return walk::forward(iterator, false, false);
+    return forward(iterator, false, false);
 }
 
 // The last word before the paragraph that a row belongs to, in the same block. No paragraph goes beyond its block.
@@ -90,13 +74,13 @@ Place word_before_paragraph(Block *block, const Row *row) {
 void restart_paragraph(Reader *reader) {
     Iterator &iterator = *reader->place;
     const Place here = iterator.current;
-    if (here.row == nullptr) return library_restart_paragraph(reader);
+    if (here.row == nullptr) return original<restart_paragraph>(reader);
     Place place = word_before_paragraph(here.block, here.row);
     if (place.word == nullptr) place = word_before_block(*iterator.page, here.block);
-    if (place.word == nullptr) return library_restart_paragraph(reader);
+    if (place.word == nullptr) return original<restart_paragraph>(reader);
     go_to(iterator, place, true);
     do {
-        walk::forward(&iterator, false, true);
+        forward(&iterator, false, true);
     } while (iterator.current.block != here.block);
     begin_word(reader, 0);
 }
@@ -107,6 +91,11 @@ bool is_in_first_row(const Reader *reader) {
     const Place place = word_before_in_block(here.block, here.row);
     return place.word == nullptr || place.row->row->paragraph != here.row->row->paragraph;
 }
+
+const ReplacedUntilRevised<restart_row> replaced_restart_row("_ZN9tesseract11PAGE_RES_IT11restart_rowEv");
+const ReplacedUntilRevised<restart_paragraph> replaced_restart_paragraph("_ZN9tesseract12PageIterator16RestartParagraphEv");
+const ReplacedUntilRevised<is_in_first_row> replaced_is_in_first_row(
+    "_ZNK9tesseract12PageIterator32IsWithinFirstTextlineOfParagraphEv");
 
 }  // namespace
 

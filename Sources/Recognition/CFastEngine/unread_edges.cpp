@@ -19,17 +19,6 @@ namespace {
 
 using library::Image;
 
-int find_lines(tesseract::TessBaseAPI *api);
-Image make_grey(void *thresholder);
-Image make_thresholds(void *thresholder);
-void place_edges(void *block, Image thresholds, Image grey);
-
-const Replaced<int(tesseract::TessBaseAPI *)> library_find_lines("_ZN9tesseract11TessBaseAPI9FindLinesEv", find_lines);
-const Replaced<Image(void *)> library_make_grey("_ZN9tesseract16ImageThresholder14GetPixRectGreyEv", make_grey);
-const Replaced<Image(void *)> library_make_thresholds(
-    "_ZN9tesseract16ImageThresholder20GetPixRectThresholdsEv", make_thresholds);
-const Replaced<void(void *, Image, Image)> library_place_edges(
-    "_ZN9tesseract8TO_BLOCK18ComputeEdgeOffsetsENS_5ImageES1_", place_edges);
 const Borrowed<void(const void *, int *, int *, int *, int *, int *, int *)> get_sizes(
     "_ZN9tesseract16ImageThresholder13GetImageSizesEPiS1_S1_S1_S1_S1_");
 
@@ -52,28 +41,33 @@ int find_lines(tesseract::TessBaseAPI *api) {
         is_set("thresholding_method", 0) && api->GetInputImage() != nullptr)
         width_for_networks = pixGetWidth(api->GetInputImage());
     has_no_thresholds = false;
-    const int result = library_find_lines(api);
+    const int result = original<find_lines>(api);
     width_for_networks = 0;
     return result;
 }
 
 Image make_grey(void *thresholder) {
-    if (width_for_networks == 0 || !has_no_thresholds) return library_make_grey(thresholder);
+    if (width_for_networks == 0 || !has_no_thresholds) return original<make_grey>(thresholder);
     int left, top, width, height, image_width, image_height;
     get_sizes(thresholder, &left, &top, &width, &height, &image_width, &image_height);
     // Of a part of a page, networks read this image.
-    return width == width_for_networks ? Image{nullptr} : library_make_grey(thresholder);
+    return width == width_for_networks ? Image{nullptr} : original<make_grey>(thresholder);
 }
 
 Image make_thresholds(void *thresholder) {
-    if (width_for_networks == 0) return library_make_thresholds(thresholder);
+    if (width_for_networks == 0) return original<make_thresholds>(thresholder);
     has_no_thresholds = true;
     return {nullptr};
 }
 
 void place_edges(void *block, Image thresholds, Image grey) {
-    if (width_for_networks == 0) library_place_edges(block, thresholds, grey);
+    if (width_for_networks == 0) original<place_edges>(block, thresholds, grey);
 }
+
+const Replaced<find_lines> replaced_find_lines("_ZN9tesseract11TessBaseAPI9FindLinesEv");
+const Replaced<make_grey> replaced_make_grey("_ZN9tesseract16ImageThresholder14GetPixRectGreyEv");
+const Replaced<make_thresholds> replaced_make_thresholds("_ZN9tesseract16ImageThresholder20GetPixRectThresholdsEv");
+const Replaced<place_edges> replaced_place_edges("_ZN9tesseract8TO_BLOCK18ComputeEdgeOffsetsENS_5ImageES1_");
 
 }  // namespace
 

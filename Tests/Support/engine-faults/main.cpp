@@ -24,14 +24,9 @@ namespace {
 
 std::string fault;
 
-fast::library::Layer *create_network(void *file);
-char *read_table(tesseract::TessBaseAPI *, int);
-
-std::unique_ptr<fast::Replaced<fast::library::Layer *(void *)>> library_create_network;
-
 // The library does not look at the kind of a group of layers any more, once it is read.
 fast::library::Layer *create_network(void *file) {
-    fast::library::Layer *network = (*library_create_network)(file);
+    fast::library::Layer *network = fast::original<create_network>(file);
     constexpr int group = 9;
     if (network != nullptr && network->type == group) network->type = 99;
     return network;
@@ -58,12 +53,9 @@ int main(int argc, char **argv) {
     std::unique_ptr<fast::BorrowedSymbol> missing;
     std::unique_ptr<fast::Detour> wrong;
     if (fault == "symbol") missing = std::make_unique<fast::Borrowed<int>>("_ZN9tesseract10no_such_nameE");
-    if (fault == "result")
-        wrong = std::make_unique<fast::Replaced<char *(tesseract::TessBaseAPI *, int)>>(
-            "_ZN9tesseract11TessBaseAPI10GetTSVTextEi", read_table);
+    if (fault == "result") wrong = std::make_unique<fast::Replaced<read_table>>("_ZN9tesseract11TessBaseAPI10GetTSVTextEi");
     if (fault == "member")
-        library_create_network = std::make_unique<fast::Replaced<fast::library::Layer *(void *)>>(
-            "_ZN9tesseract7Network14CreateFromFileEPNS_5TFileE", create_network);
+        wrong = std::make_unique<fast::Replaced<create_network>>("_ZN9tesseract7Network14CreateFromFileEPNS_5TFileE");
 
     std::string reason = fast::prepare();
     if (reason.empty()) fast::use(true);
