@@ -10,21 +10,23 @@ import Testing
     static let frames: [Frame] = [
         .hello(
             WorkerHello(
-                slot: 3, parentPID: 77, tessdata: "/usr/share/tessdata ü", bestTessdata: "/best", lineModel: "/lines",
+                parentPID: 77, tessdata: "/usr/share/tessdata ü", bestTessdata: "/best", lineModel: "/lines",
                 niceness: 10,
                 memoryLimitBytes: 4 << 30,
-                softDeadlineMs: 150_000, cpuLimitSeconds: 180, limits: .standard, sandbox: .enforced,
+                softDeadlineMs: 150_000, cpuLimitSeconds: 180, limits: RecognitionLimits(), sandbox: .enforced,
                 fastEngineOff: "the configuration says so", language: "deu", cachedSelfTests: "0123456789abcdef+\n",
                 loadsOptionalCodecs: false)),
         .job(
             WorkerRequest(
-                key: JobKey(Bits128(high: 1, low: 2)), language: "deu+eng",
-                profile: Profile(pageSegmentationMode: 6, dpi: 300), pages: .pages(first: 2, last: 9), limits: .standard
+                language: "deu+eng",
+                profile: Profile(pageSegmentationMode: 6, dpi: 300), pages: .pages(first: 2, last: 9),
+                limits: RecognitionLimits()
             )),
         .job(
             WorkerRequest(
-                key: JobKey(Bits128(high: .max, low: 0)), language: "", profile: .standard, pages: .all,
-                limits: ImageLimits(pixels: 1, bytes: 2, pages: 3, side: 4), engine: .both, pictureSidePixels: 1_288)),
+                language: "", profile: .standard, pages: .all,
+                limits: RecognitionLimits(maximumPixels: 1, maximumBytes: 2, maximumPages: 3, maximumSidePixels: 4),
+                engine: .both, pictureSidePixels: 1_288)),
         .ready(
             WorkerReady(
                 sandbox: SandboxReport(policy: .enforced, landlockABI: 7, seccomp: true),
@@ -48,6 +50,22 @@ import Testing
             #expect(read == Self.frames)
             #expect(!reader.isInsideFrame)
         }
+    }
+
+    @Test(arguments: [false, true])
+    func `a job keeps its lost pages and the bytes that follow its JSON`(isRevised: Bool) throws {
+        var request = WorkerRequest(language: "a\nb", profile: .standard, pages: .all, limits: RecognitionLimits())
+        request.lostPages = [LostPage(number: 2, failure: Failure(.timeout, "too slow"))]
+        request.step = .lastOriginal
+        if isRevised {
+            request.revisedResult = [0x0A, 0xFF, 0x0A]
+        } else {
+            request.existingOCR = ExistingOCR(name: "a.xml", imageName: "a.png")
+            request.existingOCR?.bytes = [0x0A, 0xFF, 0x0A]
+        }
+        var reader = FrameReader()
+        Frame.job(request).encoded.withUnsafeBytes { reader.append($0) }
+        #expect(try reader.next() == .job(request))
     }
 
     @Test func `lengths beyond the bound of a kind are refused before their bytes arrive`() {

@@ -39,7 +39,7 @@ import WorkerPool
     }
 
     @Test func `unusable sources are failures with a name and leave the worker alone`() throws {
-        let harness = try PoolHarness { $0.limits.bytes = 1_000 }
+        let harness = try PoolHarness { $0.limits.maximumBytes = 1_000 }
         let root = harness.folder.root
         try Data().write(to: URL(fileURLWithPath: root + "/empty"))
         try Data(count: 1_001).write(to: URL(fileURLWithPath: root + "/large"))

@@ -36,7 +36,7 @@ package struct Companion: Hashable, Sendable {
 }
 
 /// What a node has read of a job's `Companion`, for its worker.
-package struct ExistingOCR: Hashable, Sendable {
+package struct ExistingOCR: Codable, Hashable, Sendable {
     /// The names of its file and of the image, without their folders.
     package var name: String
     package var imageName: String

@@ -25,9 +25,9 @@ package enum Outcome: UInt8, Hashable, Comparable, CaseIterable, Sendable {
 }
 
 /// Why an attempt at a job failed: a typed code, whether another attempt may help, and a text for people.
-package struct Failure: Error, Hashable, Comparable, Sendable {
+package struct Failure: Error, Codable, Hashable, Comparable, Sendable {
     /// Raw values are stored in ledgers and sent to peers: never renumber.
-    package enum Code: UInt16, Hashable, CaseIterable, Sendable {
+    package enum Code: UInt16, Codable, Hashable, CaseIterable, Sendable {
         // Permanent: the same bytes will fail again.
         case undecodable = 1
         case unsupportedFormat = 2

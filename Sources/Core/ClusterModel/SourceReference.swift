@@ -109,7 +109,7 @@ package struct SourceFingerprint: Hashable, Comparable, Sendable {
 }
 
 /// The pages of a source that a job covers, counted from 1. `all` sorts before every explicit range.
-package enum PageRange: Hashable, Comparable, Sendable {
+package enum PageRange: Codable, Hashable, Comparable, Sendable {
     /// All pages there are; how many is known only after decoding.
     case all
     /// `first...last`, both counted from 1.

@@ -36,7 +36,7 @@ package struct ModelTest: Sendable {
         configuration.slots = 1
         configuration.arguments = ["worker", nobody.hex]
         configuration.fastEngineOff = "this is a test"
-        configuration.limits = .standard
+        configuration.limits = RecognitionLimits()
         configuration.hardDeadline = Self.deadline
         let verdict = FirstVerdict()
         let pool = WorkerPool(

@@ -37,7 +37,7 @@ package struct AssemblyWorker: WorkerRecogniser {
     {
         if begun == nil {
             let pieces = Pieces(request.progress)
-            begun = (SearchablePDF(limits: RecognitionLimits(request.limits), take: pieces.take), pieces)
+            begun = (SearchablePDF(limits: request.limits, take: pieces.take), pieces)
         }
         guard let step = request.step, let (document, pieces) = begun else {
             throw Failure(.workerProtocol, "a job for a worker that puts a PDF together")

@@ -34,7 +34,7 @@ package struct LineWorker: WorkerRecogniser {
         guard !page.notes.isUnread else { throw Failure(.engineError, page.notes.damage ?? "the page was not read") }
         let samples: [UInt8] = try PagePicture.greySamples(
             of: image, pages: request.pages, as: page, resolution: request.profile.dpi,
-            limits: RecognitionLimits(request.limits))
+            limits: request.limits)
         do {
             var lines = PageLines(
                 words, image: GreyImage(width: page.width, height: page.height, samples: samples),

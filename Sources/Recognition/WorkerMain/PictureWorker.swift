@@ -21,7 +21,7 @@ package struct PictureWorker: WorkerRecogniser {
         image: UnsafeRawBufferPointer, request: WorkerRequest
     ) throws(Failure) -> StoredResult {
         if let lost = request.lostPages.first { throw lost.failure }
-        let limits = RecognitionLimits(request.limits)
+        let limits: RecognitionLimits = request.limits
         let pageBegins: (Int) -> Void = request.progress.pageStarted
         let bytes: [UInt8]
         if request.profile.reader != nil {

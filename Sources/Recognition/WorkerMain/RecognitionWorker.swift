@@ -86,7 +86,7 @@ package struct RecognitionWorker: WorkerRecogniser {
         _ image: UnsafeRawBufferPointer, _ request: WorkerRequest, isSecond: Bool = false
     ) throws(Failure) -> StoredResult {
         let started = ContinuousClock.now
-        var limits = RecognitionLimits(request.limits)
+        var limits: RecognitionLimits = request.limits
         limits.pageDeadline = pageDeadline
         let hasFallback: Bool = request.profile.reader != nil
         var recognition = try recogniser.recognise(
@@ -100,7 +100,7 @@ package struct RecognitionWorker: WorkerRecogniser {
             narrow: { pageCount in
                 if !isSecond, PageSplit.isSplit(pageCount: pageCount) { request.progress.counted(pageCount) }
                 return PageSplit.firstPart(pageCount: pageCount)
-            }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.pages : 0)) },
+            }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.maximumPages : 0)) },
             pictureSidePixels: request.pictureSidePixels,
             picture: !hasFallback || isSecond ? nil : { request.progress.picture(of: $0, $1) })
         for index in recognition.pages.indices where hasFallback { recognition.pages[index].requestFallback() }
@@ -118,8 +118,7 @@ package struct RecognitionWorker: WorkerRecogniser {
         guard var result = try? ResultCodec.decode(request.revisedResult) else {
             throw Failure(.workerProtocol, "the result of the fallback engine is malformed")
         }
-        try result.rewritePDF(
-            from: image, firstPage: request.pages.firstPage, limits: RecognitionLimits(request.limits))
+        try result.rewritePDF(from: image, firstPage: request.pages.firstPage, limits: request.limits)
         return try stored(result)
     }
 
@@ -134,12 +133,4 @@ package struct RecognitionWorker: WorkerRecogniser {
 
 extension WorkerHello {
     fileprivate var lineModelFiles: LineModelFiles? { lineModel.flatMap(LineModelFiles.init(directory:)) }
-}
-
-extension RecognitionLimits {
-    init(_ limits: ImageLimits) {
-        self.init(
-            maximumPixels: limits.pixels, maximumBytes: limits.bytes, maximumPages: limits.pages,
-            maximumSidePixels: limits.side)
-    }
 }

@@ -11,8 +11,7 @@ package final class AssemblyProcess {
     private static let silence: Duration = .seconds(600)
 
     private let worker: WorkerChild
-    private let limits: ImageLimits
-    private var isBuried: Bool = false
+    private let limits: RecognitionLimits
     var documentCount: Int = 0
 
     /// Starts the worker, with the program, the limits and the sandbox of a pool.
@@ -21,29 +20,27 @@ package final class AssemblyProcess {
         configuration.arguments = ["worker", Self.argument]
         limits = pool.limits
         let hello = WorkerHello(
-            slot: 0, parentPID: getpid(), tessdata: "", niceness: 0, memoryLimitBytes: pool.memoryLimitBytes,
+            parentPID: getpid(), tessdata: "", niceness: 0, memoryLimitBytes: pool.memoryLimitBytes,
             softDeadlineMs: 0, cpuLimitSeconds: 0, limits: pool.limits, sandbox: pool.sandbox)
         worker = try WorkerChild(configuration, hello: hello)
         guard case .ready = try next() else { throw Failure(.workerProtocol, "the worker for the PDF did not start") }
     }
 
-    deinit { if !isBuried { _ = worker.child.bury() } }
+    deinit { worker.child.bury() }
 
     /// Whether an idle worker is still there.
     var isAlive: Bool {
-        if case .timeout = worker.wait(until: MonotonicClock.deadline(after: .microseconds(500)), wake: -1) {
-            true
-        } else {
-            false
+        guard case .timeout = worker.wait(until: MonotonicClock.deadline(after: .microseconds(500)), wake: -1) else {
+            return false
         }
+        return true
     }
 
     /// Gives the worker a file, and passes what it writes to `take`. Returns its warnings so far.
     package func perform(_ step: AssemblyStep, on file: CInt, take: ([UInt8]) throws(Failure) -> Void) throws(Failure)
         -> [String]
     {
-        var request = WorkerRequest(
-            key: JobKey(Bits128(high: 0, low: 0)), language: "", profile: .standard, pages: .all, limits: limits)
+        var request = WorkerRequest(language: "", profile: .standard, pages: .all, limits: limits)
         request.step = step
         // A worker that is gone shows as its end.
         _ = worker.send(.job(request), descriptor: file, by: MonotonicClock.deadline(after: Self.silence))
@@ -63,9 +60,7 @@ package final class AssemblyProcess {
         case .frame(let frame): return frame
         case .broken(let error): throw Failure(.workerProtocol, "the worker sent \(error.text)")
         case .timeout, .woken: throw Failure(.timeout, "the worker for the PDF has stalled")
-        case .ended:
-            isBuried = true
-            throw worker.child.bury(timeout: .seconds(2)).failure(insideFrame: false)
+        case .ended: throw worker.child.bury(timeout: .seconds(2)).failure()
         }
     }
 }

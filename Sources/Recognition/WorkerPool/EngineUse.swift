@@ -22,11 +22,11 @@ package enum EngineReport: Codable, Hashable, Sendable {
 }
 
 /// How a job is to be read.
-package enum EngineUse: UInt8, Hashable, Sendable {
-    case library = 0
-    case fast = 1
+package enum EngineUse: Codable, Hashable, Sendable {
+    case library
+    case fast
     /// By the fast functions, then by the library's own, to see that the results are the same. Once in a long while.
-    case both = 2
+    case both
 }
 
 /// Whether the workers of a pool use the fast functions. Once off, it stays off.

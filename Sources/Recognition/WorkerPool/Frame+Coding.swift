@@ -1,5 +1,5 @@
-// Frames as bytes: payload length (4 bytes), kind (1 byte), payload; integers little-endian, strings and lists with a
-// 4-byte count before them. The two messages of the handshake, which precedes every image, are JSON. Both ends are one
+// Frames as bytes: payload length (4 bytes), kind (1 byte), payload; integers are little-endian. Structures are JSON,
+// but the bytes of results, pictures and documents are sent as they are. Both ends are one
 // binary, so there is no evolution; yet a worker that decodes hostile images may send anything: every length is bounded
 // before it is believed, and nothing here traps.
 
@@ -28,6 +28,9 @@ extension Frame {
     static let smallByteCount: UInt32 = 64 << 10
     /// Of a job with its word lists, and of a piece of a PDF.
     static let largeByteCount: UInt32 = 1 << 20
+    private static let languageLimit: Int = 1_024
+    /// Separates the JSON of a job, which has no line feed, from its existing OCR or its revised result.
+    private static let jsonEnd: UInt8 = 0x0A
 
     enum Kind: UInt8 {
         case hello = 1
@@ -73,39 +76,30 @@ extension Frame {
 
     /// The frame's bytes with their header.
     package var encoded: [UInt8] {
-        var writer = ByteWriter()
-        writer.bytes = [0, 0, 0, 0, kind.rawValue]
+        var bytes: [UInt8] = [0, 0, 0, 0, kind.rawValue]
         switch self {
-        case .hello(let hello): writer.bytes += (try? JSONEncoder().encode(hello)) ?? Data()
-        case .job(let request): request.write(to: &writer)
-        case .ready(let ready): writer.bytes += (try? JSONEncoder().encode(ready)) ?? Data()
-        case .page(let page): writer.integer(page)
-        case .pageCount(let count): writer.integer(count)
-        case .languages(let names):
-            writer.integer(UInt32(names.count))
-            for name in names { writer.string(name) }
-        case .engineDiffers(let detail): writer.string(detail)
-        case .result(let result):
-            writer.integer(result.digest.high)
-            writer.integer(result.digest.low)
-            writer.bytes += result.body
-        case .failure(let failure):
-            writer.integer(failure.code.rawValue)
-            writer.bytes += Array(failure.detail.utf8)
-        case .picture(let page, let bytes):
-            writer.integer(page)
-            writer.bytes += bytes
-        case .document(let bytes): writer.bytes += bytes
+        case .hello(let hello): bytes.append(json: hello)
+        case .job(var request):
+            let attachment: [UInt8] = request.existingOCR?.bytes ?? request.revisedResult
+            request.existingOCR?.bytes = []
+            bytes.append(json: request)
+            bytes += [Self.jsonEnd] + attachment
+        case .ready(let ready): bytes.append(json: ready)
+        case .page(let number), .pageCount(let number): bytes += number.littleEndianBytes
+        case .languages(let names): bytes.append(json: names)
+        case .engineDiffers(let detail): bytes += detail.utf8
+        case .result(let result): bytes += result.digest.bytes + result.body
+        case .failure(let failure): bytes += failure.code.rawValue.littleEndianBytes + failure.detail.utf8
+        case .picture(let page, let picture): bytes += page.littleEndianBytes + picture
+        case .document(let piece): bytes += piece
         }
-        let length = UInt32(clamping: writer.bytes.count - Frame.headerByteCount)
-        for index in 0..<4 { writer.bytes[index] = UInt8(truncatingIfNeeded: length >> (8 * UInt32(index))) }
-        return writer.bytes
+        bytes.replaceSubrange(..<4, with: UInt32(clamping: bytes.count - Self.headerByteCount).littleEndianBytes)
+        return bytes
     }
 
     /// Length and kind of a header, checked against the kind's bound.
     static func header(_ bytes: ArraySlice<UInt8>) throws(FrameError) -> (kind: Kind, byteCount: Int) {
-        var reader = ByteReader(bytes)
-        guard let length = reader.integer(UInt32.self), let rawKind = reader.integer(UInt8.self) else {
+        guard let length = UInt32(littleEndianBytes: bytes.dropLast()), let rawKind = bytes.last else {
             throw .malformed(kind: 0)
         }
         guard let kind = Kind(rawValue: rawKind) else { throw .unknownKind(rawKind) }
@@ -115,44 +109,81 @@ extension Frame {
 
     /// A frame from its whole payload.
     static func decode(_ kind: Kind, _ payload: ArraySlice<UInt8>) throws(FrameError) -> Frame {
-        var reader = ByteReader(payload)
         let frame: Frame? =
             switch kind {
-            case .hello: (try? JSONDecoder().decode(WorkerHello.self, from: Data(reader.rest()))).map(Frame.hello)
-            case .job: WorkerRequest(from: &reader).map(Frame.job)
-            case .ready: (try? JSONDecoder().decode(WorkerReady.self, from: Data(reader.rest()))).map(Frame.ready)
-            case .page: reader.integer(UInt32.self).map(Frame.page)
-            case .pageCount: reader.integer(UInt32.self).map(Frame.pageCount)
-            case .languages: languages(from: &reader)
-            case .engineDiffers: reader.string().map(Frame.engineDiffers)
-            case .result: result(from: &reader)
-            case .failure: failure(from: &reader)
-            case .picture: reader.integer(UInt32.self).map { .picture($0, Array(reader.rest())) }
-            case .document: .document(Array(reader.rest()))
+            case .hello: payload.json().map(Frame.hello)
+            case .job: job(from: payload)
+            case .ready: payload.json().map(Frame.ready)
+            case .page: UInt32(littleEndianBytes: payload).map(Frame.page)
+            case .pageCount: UInt32(littleEndianBytes: payload).map(Frame.pageCount)
+            case .languages:
+                payload.json().flatMap { (names: [String]) in names.count <= languageLimit ? .languages(names) : nil }
+            case .engineDiffers: String(validating: payload, as: UTF8.self).map(Frame.engineDiffers)
+            case .result:
+                Bits128(bytes: payload.prefix(16)).map {
+                    .result(StoredResult(digest: $0, body: Array(payload.dropFirst(16))))
+                }
+            case .failure: failure(from: payload)
+            case .picture:
+                UInt32(littleEndianBytes: payload.prefix(4)).map { .picture($0, Array(payload.dropFirst(4))) }
+            case .document: .document(Array(payload))
             }
-        guard let frame, reader.isAtEnd else { throw .malformed(kind: kind.rawValue) }
+        guard let frame else { throw .malformed(kind: kind.rawValue) }
         return frame
     }
 
-    private static func languages(from reader: inout ByteReader) -> Frame? {
-        guard let count = reader.integer(UInt32.self), count <= 1_024 else { return nil }
-        var names: [String] = []
-        for _ in 0..<count {
-            guard let name = reader.string() else { return nil }
-            names.append(name)
+    private static func job(from payload: ArraySlice<UInt8>) -> Frame? {
+        guard let end = payload.firstIndex(of: jsonEnd), var request: WorkerRequest = payload[..<end].json() else {
+            return nil
         }
-        return .languages(names)
+        let attachment = Array(payload[(end + 1)...])
+        if request.existingOCR == nil {
+            request.revisedResult = attachment
+        } else {
+            request.existingOCR?.bytes = attachment
+        }
+        return .job(request)
     }
 
-    private static func result(from reader: inout ByteReader) -> Frame? {
-        guard let high = reader.integer(UInt64.self), let low = reader.integer(UInt64.self) else { return nil }
-        return .result(StoredResult(digest: Bits128(high: high, low: low), body: Array(reader.rest())))
-    }
-
-    private static func failure(from reader: inout ByteReader) -> Frame? {
-        guard let raw = reader.integer(UInt16.self), let code = Failure.Code(rawValue: raw),
-            let detail = String(validating: reader.rest(), as: UTF8.self)
+    private static func failure(from payload: ArraySlice<UInt8>) -> Frame? {
+        guard let code = UInt16(littleEndianBytes: payload.prefix(2)).flatMap(Failure.Code.init(rawValue:)),
+            let detail = String(validating: payload.dropFirst(2), as: UTF8.self)
         else { return nil }
         return .failure(Failure(code, detail))
     }
+}
+
+/// As the texts of its `storedOptions`, in their order.
+extension Profile: Codable {
+    package init(from decoder: any Decoder) throws {
+        self.init()
+        var texts = try decoder.unkeyedContainer()
+        for option in Self.storedOptions where try !option.set(&self, texts.decode(String.self)) {
+            throw DecodingError.dataCorruptedError(in: texts, debugDescription: "an invalid value of an option")
+        }
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        try Self.storedOptions.map { $0.text(self) }.encode(to: encoder)
+    }
+}
+
+extension FixedWidthInteger {
+    fileprivate var littleEndianBytes: [UInt8] { withUnsafeBytes(of: littleEndian, Array.init) }
+
+    /// Nil for any other number of bytes than its own.
+    fileprivate init?(littleEndianBytes bytes: ArraySlice<UInt8>) {
+        guard bytes.count == Self.bitWidth / 8 else { return nil }
+        self.init(littleEndian: bytes.withUnsafeBytes { $0.loadUnaligned(as: Self.self) })
+    }
+}
+
+extension [UInt8] {
+    fileprivate mutating func append(json value: some Encodable) {
+        self += (try? JSONEncoder().encode(value)) ?? Data()
+    }
+}
+
+extension ArraySlice<UInt8> {
+    fileprivate func json<Value: Decodable>() -> Value? { try? JSONDecoder().decode(Value.self, from: Data(self)) }
 }

@@ -22,8 +22,7 @@ extension Slot {
         _ assignment: Assignment, source: Result<OpenedSource, Failure>, on worker: WorkerChild
     ) -> WorkerOutcome {
         let began = MonotonicClock.nanoseconds()
-        let descriptor: CInt
-        let hasChanged: Bool
+        let file: OpenedSource
         switch source {
         case .failure(let failure):
             // A stop or an interruption ends the waiting for a source: nothing was tried.
@@ -38,33 +37,33 @@ extension Slot {
                 finish(assignment, .recognised(answer), began: began)
                 return .survived
             }
-            (descriptor, hasChanged) = (opened.descriptor, opened.hasChanged)
+            file = opened
         }
-        var request = WorkerRequest(
-            key: assignment.key, language: assignment.specification.language, profile: assignment.profile,
+        let request = WorkerRequest(
+            language: assignment.specification.language, profile: assignment.profile,
             pages: assignment.specification.pages, limits: configuration.limits, engine: engineUse(for: assignment),
             isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment),
-            pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0)
-        request.existingOCR = try? source.get().existingOCR
+            pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0,
+            existingOCR: file.existingOCR)
         worker.child.forgetErrors()
         let clock = PageClock(configuration, pid: worker.pid)
         // The worker gets its own copy of the descriptor, which `source` keeps open until then.
         let isSent = withExtendedLifetime(source) {
             worker.send(
-                .job(request), descriptor: descriptor, by: MonotonicClock.deadline(after: configuration.hardDeadline))
+                .job(request), descriptor: file.descriptor,
+                by: MonotonicClock.deadline(after: configuration.hardDeadline))
         }
         guard isSent else {
-            let death = bury(worker, timeout: .seconds(2))
-            callbacks.onEvent(
-                .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
+            buryIdle(worker)
             putBack(assignment)
             return .neverBegan
         }
         let answer = withExtendedLifetime(source) {
             let first = awaitAnswer(
-                worker, of: assignment, read: request.engine, image: descriptor, hasChanged: hasChanged, clock: clock)
+                worker, of: assignment, read: request.engine, image: file.descriptor, hasChanged: file.hasChanged,
+                clock: clock)
             guard assignment.profile.reader != nil, case .answered(let outcome) = first else { return first }
-            return complete(outcome, of: assignment, request, image: descriptor, on: worker)
+            return complete(outcome, of: assignment, request, image: file.descriptor, on: worker)
         }
         switch answer {
         case .answered(let outcome):
@@ -77,11 +76,9 @@ extension Slot {
                 finish(assignment, .failed(failure), began: began)
             }
             return .ended
-        case .refused(let failure):
-            finish(assignment, .failed(failure), began: began)
-            return .ended
-        case .givenBack:
-            finish(assignment, .returned, began: began)
+        case .cutOff(let outcome):
+            bury(worker)
+            finish(assignment, outcome, began: began)
             return .ended
         }
     }
@@ -90,10 +87,8 @@ extension Slot {
         case answered(WorkOutcome)
         /// At a page, counted from 1; 0 where none is to blame.
         case died(Failure, page: Int)
-        /// Ended by the slot, through no fault of the worker.
-        case refused(Failure)
-        /// Cut off by a stop or an interruption.
-        case givenBack
+        /// The slot has to end the worker, which is not at fault: the job is refused, stopped or interrupted.
+        case cutOff(WorkOutcome)
     }
 
     /// Lets the fallback engine read. A self-contained PDF is then made again by the worker, which alone parses the file.
@@ -116,21 +111,18 @@ extension Slot {
         return .answered(.recognisedFirstPart(result, pageCount: pageCount))
     }
 
-    /// Returns with the worker idle (`answered`) or buried.
+    /// Returns with the worker idle (`answered`), buried (`died`) or still at work (`cutOff`).
     private func awaitAnswer(
         _ worker: WorkerChild, of assignment: Assignment, read use: EngineUse, image: CInt, hasChanged: Bool,
         clock: PageClock
     ) -> Answer {
         // Read twice, a job tells of each page twice.
-        let lastPage = configuration.limits.pages * (use == .both ? 2 : 1)
+        let lastPage = configuration.limits.maximumPages * (use == .both ? 2 : 1)
         var clock = clock
         var pageCount: Int?
         var page: UInt32 = 0
         while true {
-            if isInterrupted {
-                _ = bury(worker)
-                return .givenBack
-            }
+            if isInterrupted { return .cutOff(.returned) }
             let stop = stopDeadline
             switch worker.wait(until: min(clock.nextCheck, stop ?? .max), wake: wake.descriptor) {
             case .frame(.page(let number)):
@@ -142,12 +134,9 @@ extension Slot {
                 clock = PageClock(configuration, pid: worker.pid)
             case .frame(.pageCount(let count)):
                 guard assignment.specification.pages == .all, page == 0, pageCount == nil,
-                    PageSplit.isSplit(pageCount: Int(count)), count <= configuration.limits.pages
+                    PageSplit.isSplit(pageCount: Int(count)), count <= configuration.limits.maximumPages
                 else { return .died(nonsense(worker, "\(count) pages where none were expected"), page: 0) }
-                guard !hasChanged else {
-                    _ = bury(worker)
-                    return .refused(Self.changedFile)
-                }
+                guard !hasChanged else { return .cutOff(.failed(Self.changedFile)) }
                 pageCount = Int(count)
                 callbacks.onPageCount(index, assignment, Int(count))
             case .frame(.languages(let names)): shared.withLock { $0.statistics.languages = names }
@@ -173,12 +162,9 @@ extension Slot {
                 return .died(
                     bury(worker, timeout: .seconds(2)).failure(insideFrame: insideFrame), page: self.page(page))
             case .timeout:
-                if let stop, MonotonicClock.nanoseconds() >= stop {
-                    _ = bury(worker)
-                    return .givenBack
-                }
+                if let stop, MonotonicClock.nanoseconds() >= stop { return .cutOff(.returned) }
                 guard let failure = clock.verdict(on: page == 0 ? "the first page" : "page \(page)") else { continue }
-                _ = bury(worker)
+                bury(worker)
                 return .died(failure, page: self.page(page))
             }
         }
@@ -186,7 +172,7 @@ extension Slot {
 
     /// The page of the file that a worker has named: read twice, they are counted on.
     private func page(_ named: UInt32) -> Int {
-        named == 0 ? 0 : (Int(named) - 1) % max(configuration.limits.pages, 1) + 1
+        named == 0 ? 0 : (Int(named) - 1) % max(configuration.limits.maximumPages, 1) + 1
     }
 
     // MARK: Pages that workers die of
@@ -231,7 +217,7 @@ extension Slot {
 
     /// Kills a worker whose words make no sense: its memory cannot be trusted any more.
     private func nonsense(_ worker: WorkerChild, _ what: String) -> Failure {
-        _ = bury(worker)
+        bury(worker)
         return Failure(.workerProtocol, "the worker sent \(what)")
     }
 

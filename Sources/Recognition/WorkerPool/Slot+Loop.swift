@@ -28,7 +28,7 @@ extension Slot {
                 continue
             }
             guard hasModels(worker, for: assignment.profile) else {
-                retire(worker)
+                bury(worker)
                 child = nil
                 continue
             }
@@ -38,7 +38,7 @@ extension Slot {
             if !hasOptionalCodecs, case .success(let file) = source, file.mayNeedOptionalCodecs {
                 (hasOptionalCodecs, opened) = (true, (assignment, file))
                 putBack(assignment)
-                retire(worker)
+                bury(worker)
                 child = nil
                 continue
             }
@@ -52,7 +52,7 @@ extension Slot {
             }
             if let worker = child, recycle(worker) { child = nil }
         }
-        if let child { retire(child) }
+        if let child { bury(child) }
         let rest = shared.withLock { shared in
             shared.hasEnded = true
             shared.statistics.state = .stopped
@@ -96,12 +96,9 @@ extension Slot {
             wake.clear()
             return true
         case .timeout: return true
-        case .ended:
-            let death = bury(worker, timeout: .seconds(2))
-            callbacks.onEvent(
-                .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
+        case .ended: buryIdle(worker)
         case .frame, .broken:
-            _ = bury(worker)
+            bury(worker)
             let failure = Failure(.workerProtocol, "the worker sent an unexpected message")
             callbacks.onEvent(.died(slot: index, pid: worker.pid, job: nil, failure: failure))
         }
@@ -122,7 +119,7 @@ extension Slot {
         let lineModel: LineModelLocation? = next?.profile.needsLineModel == true ? configuration.lineModel() : nil
         let isStandIn: Bool = lineModel != nil && history.lineModelFailed
         let hello = WorkerHello(
-            slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
+            parentPID: getpid(), tessdata: configuration.tessdata,
             bestTessdata: configuration.bestTessdata(), adaptedModels: configuration.adaptedModels,
             lineModel: isStandIn ? nil : lineModel?.directory, niceness: configuration.niceness,
             memoryLimitBytes: configuration.memoryLimitBytes,
@@ -175,7 +172,7 @@ extension Slot {
             case .woken:
                 wake.clear()
                 guard stopDeadline == nil else {
-                    _ = bury(worker)
+                    bury(worker)
                     return .failure(Failure(.interrupted, "the node stops"))
                 }
             case .ended:
@@ -189,7 +186,7 @@ extension Slot {
                         "the worker was not ready after \(configuration.startDeadline.inSeconds) s: \(death.lastWords)")
                 )
             case .frame, .broken:
-                _ = bury(worker)
+                bury(worker)
                 return .failure(Failure(.workerProtocol, "the worker's first message was not a ready message"))
             }
         }
@@ -197,9 +194,8 @@ extension Slot {
 
     /// Tells of a failed start and pauses; a stop ends the pause.
     private func backOff(_ consecutive: Int, after failure: Failure) {
-        var pause = configuration.startBackoff
-        for _ in 1..<max(2, min(consecutive, 32)) where consecutive > 1 {
-            pause = min(pause * 2, configuration.startBackoffLimit)
+        let pause: Duration = (1..<min(consecutive, 32)).reduce(configuration.startBackoff) { pause, _ in
+            min(pause * 2, configuration.startBackoffLimit)
         }
         shared.withLock { $0.statistics.state = .backingOff }
         startGate?.raise()
@@ -219,13 +215,18 @@ extension Slot {
         let rss = isDue || worker.jobs % 8 == 0 ? ProcessMetrics.rssBytes(of: worker.pid) : 0
         guard isDue || rss > configuration.recycleRSSBytes else { return false }
         callbacks.onEvent(.recycled(slot: index, pid: worker.pid, jobs: worker.jobs, rssBytes: rss))
-        retire(worker)
+        bury(worker)
         return true
     }
 
-    /// Ends an idle worker: it has nothing to lose, so that SIGKILL is the quickest clean end.
-    private func retire(_ worker: WorkerChild) { _ = bury(worker) }
+    /// Reaps and reports a worker that has ended without a job.
+    func buryIdle(_ worker: WorkerChild) {
+        let death: WorkerDeath = bury(worker, timeout: .seconds(2))
+        callbacks.onEvent(.died(slot: index, pid: worker.pid, job: nil, failure: death.failure()))
+    }
 
+    /// Ends and reaps a worker. An idle one has nothing to lose, so that SIGKILL is the quickest clean end.
+    @discardableResult
     func bury(_ worker: WorkerChild, timeout: Duration = .zero) -> WorkerDeath {
         shared.withLock { shared in
             // The processor time of a dead child would be missing between here and its reaping: that is a moment.

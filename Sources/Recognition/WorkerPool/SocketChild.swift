@@ -7,7 +7,7 @@ import SystemPackage
 
 /// The process, its socket and the tail of its standard error. It ends with the thread that has started it and owns it.
 ///
-/// `bury` must be called exactly once: until then the pid cannot name another process.
+/// `bury` must be called: until then the pid cannot name another process.
 package final class SocketChild {
     /// What could not be made.
     package enum StartError: Error {
@@ -24,6 +24,7 @@ package final class SocketChild {
     private let errors: CInt
     private var errorTail = ErrorTail()
     private var errorsAreOpen = true
+    private var death: WorkerDeath?
 
     private static let chunkByteCount = 65_536
     /// How often `bury` checks for the end of the process, if it is not told.
@@ -89,12 +90,14 @@ package final class SocketChild {
         }
     }
 
-    /// Ends the process if it still lives, and reaps it.
+    /// Ends the process if it still lives, and reaps it. Later calls give the same answer.
     ///
     /// - Parameters:
     ///   - timeout: time to end by itself before SIGKILL: the status of one that is dying anyway tells why.
     ///   - withGroup: whether the processes that it has started are ended too.
+    @discardableResult
     package func bury(timeout: Duration = .zero, withGroup: Bool = false) -> WorkerDeath {
+        if let death { return death }
         var (signalled, code, cpuSeconds): (CInt, CInt, Double) = (0, 0, 0)
         func reap(_ options: CInt) -> Bool { worker_wait(pid, options, &signalled, &code, &cpuSeconds) != 0 }
         let end: Int64 = MonotonicClock.deadline(after: timeout)
@@ -107,7 +110,9 @@ package final class SocketChild {
         if !isReaped { _ = reap(0) }
         // Bounded: the pipe holds a few pieces, and a stranger may hold its other end.
         for _ in 0..<64 where errorsAreOpen { _ = readable([], within: 0) }
-        return WorkerDeath(
+        let death = WorkerDeath(
             wasSignalled: signalled == 1, code: code, cpuSeconds: cpuSeconds, lastWords: errorTail.lastWords)
+        self.death = death
+        return death
     }
 }

@@ -6,7 +6,7 @@ import Glibc
 import SystemPackage
 import SystemSupport
 
-/// Owned by one slot's thread. `child.bury` must be called exactly once.
+/// Owned by one slot's thread. `child.bury` must be called.
 final class WorkerChild {
     /// Why `wait` returned.
     enum Arrival {

@@ -14,7 +14,7 @@ package struct WorkerDeath {
     package let lastWords: String
 
     /// - Parameter insideFrame: whether the socket ended in the middle of a message.
-    func failure(insideFrame: Bool) -> Failure {
+    func failure(insideFrame: Bool = false) -> Failure {
         wasSignalled ? signalFailure : exitFailure(insideFrame: insideFrame)
     }
 

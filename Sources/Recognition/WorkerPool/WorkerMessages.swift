@@ -2,34 +2,12 @@
 
 import ClusterModel
 
-/// Bounds on one image, checked by the worker before it decodes.
-package struct ImageLimits: Codable, Hashable, Sendable {
-    /// Width times height of a page.
-    package var pixels: Int
-    /// Size of the file.
-    package var bytes: Int
-    /// Pages of the file.
-    package var pages: Int
-    /// Longer side of a page, in pixels.
-    package var side: Int
-
-    package static let standard = ImageLimits()
-
-    package init(pixels: Int = 100_000_000, bytes: Int = 2 << 30, pages: Int = 2_000, side: Int = 32_767) {
-        self.pixels = pixels
-        self.bytes = bytes
-        self.pages = pages
-        self.side = side
-    }
-}
-
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Codable, Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 14
+    package static let protocolVersion: UInt16 = 15
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
-    package var slot: Int
     package var parentPID: Int32
     /// Directory of the models.
     package var tessdata: String
@@ -46,7 +24,7 @@ package struct WorkerHello: Codable, Hashable, Sendable {
     package var softDeadlineMs: UInt32
     /// Processor time per page; 0 is unlimited.
     package var cpuLimitSeconds: UInt32
-    package var limits: ImageLimits
+    package var limits: RecognitionLimits
     package var sandbox: SandboxPolicy
     /// Why the fast functions are not to be tried; nil if they are.
     package var fastEngineOff: String?
@@ -68,19 +46,22 @@ package struct WorkerReady: Codable, Hashable, Sendable {
 }
 
 /// A page at which a worker died, or which it had to be stopped at.
-package struct LostPage: Hashable, Sendable {
+package struct LostPage: Codable, Hashable, Sendable {
     /// In the file, from 1.
     package let number: Int
     package let failure: Failure
 }
 
 /// One job for a worker; the image's descriptor travels beside it, its name does not.
-package struct WorkerRequest: Hashable, Sendable {
-    package var key: JobKey
+package struct WorkerRequest: Codable, Hashable, Sendable {
+    private enum CodingKeys: CodingKey {
+        case language, profile, pages, limits, engine, isRepeated, lostPages, pictureSidePixels, step, existingOCR
+    }
+
     package var language: String
     package var profile: Profile
     package var pages: PageRange
-    package var limits: ImageLimits
+    package var limits: RecognitionLimits
     package var engine: EngineUse = .fast
     /// Whether the job has failed before for a reason that may pass: a page that fails so again now costs only itself.
     package var isRepeated: Bool = false
@@ -102,9 +83,9 @@ package struct WorkerRequest: Hashable, Sendable {
 }
 
 /// What a worker that puts a PDF together does with the file of a request.
-package enum AssemblyStep: UInt8, Hashable, Sendable {
+package enum AssemblyStep: Codable, Hashable, Sendable {
     /// Keeps it as the text layers of the next original.
-    case layers = 1
+    case layers
     /// Adds its pages, or an empty page for each of its lines. The last step ends the document.
     case original, lastOriginal, emptyPages, lastEmptyPages
 }

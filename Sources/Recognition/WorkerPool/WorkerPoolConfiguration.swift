@@ -65,7 +65,7 @@ package struct WorkerPoolConfiguration: Sendable {
     package var cacheSelfTest: @Sendable (String) -> Void = { _ in }
     /// One job in so many is also read by the library's own functions, to see that the results are the same; 0 is none.
     package var comparedJobInterval: UInt64 = 10_000
-    package var limits = ImageLimits.standard
+    package var limits = RecognitionLimits()
     /// By reader, the longer side of the pictures that it gets. Other readers get them at full size.
     package var pictureSidePixels: [String: Int] = [:]
 

@@ -41,7 +41,7 @@ package enum WorkerProcess {
         worker_set_name("ocr-worker")
         _ = worker_set_niceness(CInt(hello.niceness))
         // A mapped file takes address space but no memory: `ImageBytes` raises the soft limit by its size.
-        let mappable: UInt64 = hello.memoryLimitBytes > 0 ? UInt64(hello.limits.bytes) : 0
+        let mappable: UInt64 = hello.memoryLimitBytes > 0 ? UInt64(hello.limits.maximumBytes) : 0
         if worker_limit_resources(hello.memoryLimitBytes + mappable, 64, 0) != 0
             || worker_change_address_space(-Int64(mappable)) != 0
         {
@@ -77,7 +77,7 @@ package enum WorkerProcess {
         _ request: WorkerRequest, image descriptor: CInt, with recogniser: inout some WorkerRecogniser
     ) -> Frame {
         do throws(Failure) {
-            let image = try ImageBytes(reading: descriptor, limit: request.limits.bytes)
+            let image = try ImageBytes(reading: descriptor, limit: request.limits.maximumBytes)
             var request: WorkerRequest = request
             request.fileVersion = image.version
             let result = try recogniser.recognise(image: image.bytes, request: request)

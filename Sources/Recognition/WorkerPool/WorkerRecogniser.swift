@@ -8,7 +8,7 @@ import CWorkerSandbox
 package protocol WorkerRecogniser {
     /// Recognises one job. Tells `request.progress` when each page begins, before its decoding.
     ///
-    /// - Parameter image: the whole file, within `request.limits.bytes`, not empty; valid during the call only.
+    /// - Parameter image: the whole file, within `request.limits.maximumBytes`, not empty; valid during the call only.
     /// - Returns: the encoded result, at most `Limits.resultByteCount`, and its digest.
     mutating func recognise(image: UnsafeRawBufferPointer, request: WorkerRequest) throws(Failure) -> StoredResult
 

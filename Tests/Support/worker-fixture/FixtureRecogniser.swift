@@ -89,7 +89,7 @@ struct FixtureRecogniser: WorkerRecogniser {
             exit(0)
         case "counts": request.progress.counted(20)
         case "counts-little": request.progress.counted(8)
-        case "counts-much": request.progress.counted(hello.limits.pages + 1)
+        case "counts-much": request.progress.counted(hello.limits.maximumPages + 1)
         case "counts-twice":
             request.progress.counted(20)
             request.progress.counted(20)

@@ -39,7 +39,8 @@ struct API: Sendable {
         answers: AdminAnswers
     ) async throws {
         (host, self.rules, self.context, self.admin, self.answers) = (node, rules, context, admin, answers)
-        incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
+        incoming = try await IncomingFiles(
+            in: node.options.dataDirectory, byteLimit: node.options.workers.limits.maximumBytes)
         workers = node.makePriorityWorkers()
         meter = APIMeter(slots: node.options.workers.slots)
     }

@@ -42,9 +42,9 @@ package enum NodeSettings {
         workers.cpuLimit = .seconds(configuration.worker.cpuSecondsPerPage)
         workers.recycleAfterJobs = configuration.worker.recycleJobs
         workers.recycleRSSBytes = configuration.worker.recycleResidentByteCount
-        workers.limits = ImageLimits(
-            pixels: configuration.limits.maxPixels, bytes: configuration.limits.maxByteCount,
-            pages: configuration.limits.maxPages)
+        workers.limits = RecognitionLimits(
+            maximumPixels: configuration.limits.maxPixels, maximumBytes: configuration.limits.maxByteCount,
+            maximumPages: configuration.limits.maxPages)
         workers.pictureSidePixels = configuration.readers.filter { !$0.value.url.isEmpty }.mapValues {
             ReaderSettings.dialect($0).imageSidePixels
         }

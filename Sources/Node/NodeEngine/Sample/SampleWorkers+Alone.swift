@@ -22,7 +22,7 @@ extension SampleWorkers {
         configuration.comparedJobInterval = 0
         let node = NodeID(Bits128(high: 0, low: 0))
         let resolver = SourceResolver(
-            node: node, maximumBytes: configuration.limits.bytes, spool: nil, peers: NoPeers(),
+            node: node, maximumBytes: configuration.limits.maximumBytes, spool: nil, peers: NoPeers(),
             remotes: StoreSources(stores: stores),
             neighbourhood: SourceResolver.Neighbourhood(replicas: { _ in [] }, name: { $0.description }))
         self.init(

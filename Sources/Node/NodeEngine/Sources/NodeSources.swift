@@ -57,7 +57,7 @@ package struct NodeSources: Sendable {
             return (try? reader.isOrigin(of: key)).map { (key, $0) }
         }
         var resolver = SourceResolver(
-            node: node, maximumBytes: options.workers.limits.bytes, spool: spool, peers: peers,
+            node: node, maximumBytes: options.workers.limits.maximumBytes, spool: spool, peers: peers,
             remotes: StoreSources(stores: options.stores), neighbourhood: neighbourhood)
         resolver.confinedRemotes = StoreSources(stores: options.stores, isConfined: true)
         resolver.overflowFolder = options.dataDirectory

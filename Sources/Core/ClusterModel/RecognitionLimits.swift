@@ -1,7 +1,7 @@
 // What one image may cost. Checked from headers, before pixels are decoded.
 
 /// Bounds on one recognition. The defaults are those of `cluster.conf`.
-package struct RecognitionLimits: Hashable, Sendable {
+package struct RecognitionLimits: Codable, Hashable, Sendable {
     /// Largest page, width times height.
     package var maximumPixels: Int
     /// Largest file, in bytes.
