@@ -25,9 +25,7 @@ enum ChatAnswer {
         guard let choice = completion.choices.first, !faultReasons.contains(choice.finishReason) else {
             throw ReaderFailure(.fault, "the server did not finish its answer", isOfReader: true)
         }
-        guard choice.message.content.utf8.count <= ReaderLimits.textByteCount else {
-            throw ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
-        }
+        guard choice.message.content.utf8.count <= ReaderLimits.textByteCount else { throw .textTooLong }
         let answer = plain(choice.message.content)
         if let refusal = choice.message.refusal, !refusal.isEmpty { throw ReaderFailure(.refused, refusal) }
         if let reason = choice.finishReason, reason.hasPrefix("content_filter") {

@@ -208,15 +208,9 @@ final class EndpointReader: Sendable {
             let wait = max(retry.wait(failures: failures, atLeast: nil), failure.wait ?? .zero)
             // A server that wants to be left alone for longer than the page has time is left alone by all pages.
             guard retry.now() + wait < end else { throw failure }
-            do {
-                try await retry.sleep(wait)
-            } catch {
-                throw Self.givenUp
-            }
+            guard (try? await retry.sleep(wait)) != nil else { throw .givenUp }
         }
     }
-
-    private static let givenUp = ReaderFailure(.cancelled, "given up")
 
     /// What an answer with another status than 200 means.
     private func failure(_ reply: Reply) -> ReaderFailure {
@@ -283,15 +277,15 @@ final class EndpointReader: Sendable {
                 to: request, by: http, within: limit, byteLimit: ReaderLimits.answerByteCount)
             return Reply(status: answer.head.status.code, headers: answer.head.headers, body: answer.body, key: key)
         } catch is CancellationError {
-            throw Self.givenUp
+            throw .givenUp
         } catch let error as HTTPClientError where error == .cancelled {
-            throw Self.givenUp
+            throw .givenUp
         } catch let error as HTTPClientError where error == .readTimeout || error == .deadlineExceeded {
             throw ReaderFailure(.timeout, "no answer from \(url.origin) in time", isOfReader: true)
         } catch let error as HTTPClientError {
             throw ReaderFailure(.unreachable, "\(url.origin): \(error.shortDescription)", isOfReader: true)
         } catch is NIOTooManyBytesError {
-            throw ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
+            throw .answerTooLong
         } catch {
             throw ReaderFailure(.unreachable, "\(url.origin): no connection", isOfReader: true)
         }

@@ -156,7 +156,7 @@ package final class FallbackEngine: Sendable {
             return reading
         }
         // A page that waits for its turn has not begun: its time has not, and nobody has paid for it.
-        guard let turn = await turns.enter(definition.name) else { throw ReaderFailure(.cancelled, "given up") }
+        guard let turn = await turns.enter(definition.name) else { throw .givenUp }
         defer { withExtendedLifetime(turn) {} }
         if let refusal { throw refusal }
         state.withLock { $0.metrics.runningCount += 1 }

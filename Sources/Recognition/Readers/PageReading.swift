@@ -97,6 +97,11 @@ package struct ReaderFailure: Error, Hashable, Sendable, Codable {
         self.message = cut
     }
 
+    static let givenUp = ReaderFailure(.cancelled, "given up")
+    static let answerTooLong = ReaderFailure(
+        .badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
+    static let textTooLong = ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
+
     /// Whether only a probe can tell if the page or the reader is to blame. Servers break down over single pages, too.
     var needsProbe: Bool { isOfReader || kind == .rejected || kind == .timeout }
 

@@ -24,32 +24,31 @@ final class ReaderPool: @unchecked Sendable {
     /// A queued or running request to read one page, with the continuation that waits for its outcome.
     private final class ReadRequest: @unchecked Sendable {
         let page: ReaderPage
-        let answer: CheckedContinuation<Outcome, Never>
+        /// Set before it is queued.
+        var answer: CheckedContinuation<Outcome, Never>?
         /// Raised when it is cancelled.
         let wake = WakeSignal()
         /// Guarded by the pool's lock.
         var isCancelled = false
 
-        init(_ page: ReaderPage, _ answer: CheckedContinuation<Outcome, Never>) {
-            self.page = page
-            self.answer = answer
+        init(_ page: ReaderPage) { self.page = page }
+
+        /// Inside the lock.
+        func cancel() {
+            isCancelled = true
+            wake.raise()
         }
     }
-
-    /// Loading models takes longer than any page.
-    private static let startTime = Duration.seconds(120)
 
     private let start: ReaderStart
     private let limit: Int
     private let pageTimeout: Duration
     private let emptyPage: String
     private let condition = MonotonicCondition()
-    private var waiting: [(id: UInt64, readRequest: ReadRequest)] = []
-    private var reading: [UInt64: ReadRequest] = [:]
-    private var cancelled: Set<UInt64> = []
+    private var waiting: [ReadRequest] = []
+    private var reading: [ReadRequest] = []
     private var threads = 0
     private var idle = 0
-    private var nextID: UInt64 = 0
     private var isStopped = false
 
     /// - Parameters:
@@ -64,14 +63,14 @@ final class ReaderPool: @unchecked Sendable {
 
     /// Reads a page as soon as a process is free for it. Ends early when its task is cancelled.
     func read(_ page: ReaderPage) async throws(ReaderFailure) -> PageReading {
-        let id = locked {
-            nextID += 1
-            return nextID
-        }
+        let readRequest = ReadRequest(page)
         let outcome = await withTaskCancellationHandler {
-            await withCheckedContinuation { enqueue(ReadRequest(page, $0), as: id) }
+            await withCheckedContinuation { answer in
+                readRequest.answer = answer
+                enqueue(readRequest)
+            }
         } onCancel: {
-            cancel(id)
+            cancel(readRequest)
         }
         return try outcome.get()
     }
@@ -88,24 +87,22 @@ final class ReaderPool: @unchecked Sendable {
 
     /// Gives all pages back and ends all processes. Does not wait for them.
     func stop() {
-        let rest = locked {
+        let rest = condition.withLock {
             isStopped = true
-            for readRequest in reading.values { Self.cancel(readRequest) }
+            for readRequest in reading { readRequest.cancel() }
             defer { waiting = [] }
             condition.broadcast()
             return waiting
         }
-        for (_, readRequest) in rest { readRequest.answer.resume(returning: .failure(Self.givenUp)) }
+        for readRequest in rest { readRequest.answer?.resume(returning: .failure(.givenUp)) }
     }
-
-    private static let givenUp = ReaderFailure(.cancelled, "given up")
 
     /// Queues a request, and wakes or starts a thread for it. Fails it at once if it was cancelled or the pool has
     /// stopped.
-    private func enqueue(_ readRequest: ReadRequest, as id: UInt64) {
-        let isRefused = locked {
-            if isStopped || cancelled.remove(id) != nil { return true }
-            waiting.append((id, readRequest))
+    private func enqueue(_ readRequest: ReadRequest) {
+        let isRefused = condition.withLock {
+            if isStopped || readRequest.isCancelled { return true }
+            waiting.append(readRequest)
             if waiting.count > idle, threads < limit {
                 threads += 1
                 OSThread.start("reader") { self.work() }
@@ -114,42 +111,31 @@ final class ReaderPool: @unchecked Sendable {
             }
             return false
         }
-        if isRefused { readRequest.answer.resume(returning: .failure(Self.givenUp)) }
+        if isRefused { readRequest.answer?.resume(returning: .failure(.givenUp)) }
     }
 
-    private func cancel(_ id: UInt64) {
-        let given = locked { () -> ReadRequest? in
-            if let index = waiting.firstIndex(where: { $0.id == id }) { return waiting.remove(at: index).readRequest }
-            if let readRequest = reading[id] { Self.cancel(readRequest) } else { cancelled.insert(id) }
-            return nil
+    private func cancel(_ readRequest: ReadRequest) {
+        let waited: ReadRequest? = condition.withLock {
+            readRequest.cancel()
+            return waiting.firstIndex { $0 === readRequest }.map { waiting.remove(at: $0) }
         }
-        given?.answer.resume(returning: .failure(Self.givenUp))
-    }
-
-    /// Inside the lock.
-    private static func cancel(_ readRequest: ReadRequest) {
-        readRequest.isCancelled = true
-        readRequest.wake.raise()
+        waited?.answer?.resume(returning: .failure(.givenUp))
     }
 
     // MARK: A process's thread
 
     private func work() {
         var process: ReaderProcess?
-        while let (id, readRequest) = next() {
-            let outcome = read(readRequest, &process)
-            locked {
-                reading[id] = nil
-                // A cancellation that came too late is forgotten.
-                cancelled.remove(id)
-            }
-            readRequest.answer.resume(returning: outcome)
+        while let readRequest = next() {
+            let outcome = Result { () throws(ReaderFailure) in try read(readRequest, &process) }
+            condition.withLock { reading.removeAll { $0 === readRequest } }
+            readRequest.answer?.resume(returning: outcome)
         }
-        _ = process?.bury()
+        process?.bury()
     }
 
     /// The next page; nil when none has come for a while: then this thread counts no more.
-    private func next() -> (UInt64, ReadRequest)? {
+    private func next() -> ReadRequest? {
         condition.lock()
         defer { condition.unlock() }
         let end = ContinuousClock.now + start.idleTime
@@ -161,83 +147,48 @@ final class ReaderPool: @unchecked Sendable {
                 return nil
             }
         }
-        let (id, readRequest) = waiting.removeFirst()
-        reading[id] = readRequest
-        return (id, readRequest)
+        reading.append(waiting.removeFirst())
+        return reading.last
     }
 
-    private func read(_ readRequest: ReadRequest, _ process: inout ReaderProcess?) -> Outcome {
-        // The second process finds out whether the first one died of the page.
-        for isLast in [false, true] {
-            do throws(ReaderFailure) {
-                let running = if let process { process } else { try ReaderProcess(start) }
-                process = running
-                let answer = try ask(running, readRequest.page, for: readRequest)
-                if case .line(let line) = answer {
-                    return .success(try ReaderProtocol.reading(line, number: running.requestCount))
-                }
-                process = nil
-                let failure = failure(answer, of: running)
-                if isLast || failure.kind != .crashed { return .failure(failure) }
-                process = try startAgain(for: readRequest)
-            } catch {
-                // Out of step with its answers, it cannot be asked again.
-                if error.kind == .badAnswer {
-                    _ = process?.bury()
-                    process = nil
-                }
-                return .failure(error)
-            }
+    private func read(_ readRequest: ReadRequest, _ process: inout ReaderProcess?, isLast: Bool = false)
+        throws(ReaderFailure) -> PageReading
+    {
+        let running = if let process { process } else { try ReaderProcess(start) }
+        process = running
+        do {
+            let line: [UInt8] = try ask(running, readRequest.page, for: readRequest)
+            return try ReaderProtocol.reading(line, number: running.requestCount)
+        } catch {
+            // These are proper answers of the program.
+            guard error.kind != .busy, error.kind != .unreadable else { throw error }
+            // Out of step with its answers, it cannot be asked again.
+            process.take()?.bury()
+            guard !isLast, error.kind == .crashed else { throw error }
         }
-        return .failure(Self.givenUp)
+        // The second process finds out whether the first one died of the page.
+        process = try startAgain(for: readRequest)
+        return try read(readRequest, &process, isLast: true)
     }
 
-    private func ask(
-        _ process: ReaderProcess, _ page: ReaderPage, for readRequest: ReadRequest
-    ) throws(ReaderFailure) -> ReaderProcess.Answer {
-        let timeout = process.hasAnswered ? pageTimeout : pageTimeout + Self.startTime
-        let answer = try process.ask(
-            page, by: (MonotonicClock.now + timeout).nanoseconds, wake: readRequest.wake,
-            isCancelled: { locked { readRequest.isCancelled } })
-        if case .line = answer { process.hasAnswered = true }
-        return answer
+    private func ask(_ process: ReaderProcess, _ page: ReaderPage, for readRequest: ReadRequest) throws(ReaderFailure)
+        -> [UInt8]
+    {
+        try process.ask(page, within: pageTimeout, wake: readRequest.wake) {
+            condition.withLock { readRequest.isCancelled }
+        }
     }
 
     /// A process in place of one that died. Throws when it cannot read an empty page either.
     private func startAgain(for readRequest: ReadRequest) throws(ReaderFailure) -> ReaderProcess {
         let process = try ReaderProcess(start)
-        let answer = try ask(process, ReaderPage(path: emptyPage), for: readRequest)
-        if case .line = answer { return process }
-        let failure = failure(answer, of: process)
-        guard failure.kind != .cancelled else { throw failure }
-        throw ReaderFailure(.unusable, "it does not start, or reads no page: \(failure.message)", isOfReader: true)
-    }
-
-    /// Ends a process that has not answered, and says why it did not.
-    private func failure(_ answer: ReaderProcess.Answer, of process: ReaderProcess) -> ReaderFailure {
-        switch answer {
-        case .line, .cancelled:
-            _ = process.bury()
-            return Self.givenUp
-        case .timeout:
-            _ = process.bury()
-            return ReaderFailure(.timeout, "the page was not read within \(Int(pageTimeout.inSeconds)) s")
-        case .tooMuchMemory(let byteCount):
-            _ = process.bury()
-            return ReaderFailure(.crashed, "the fallback engine used \(byteCount >> 20) MiB of memory for the page")
-        case .tooLong:
-            _ = process.bury()
-            return ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
-        case .ended:
-            return ReaderFailure(
-                .crashed,
-                "the fallback engine exited while processing the page (\(process.bury(timeout: .seconds(2))))")
+        do {
+            _ = try ask(process, ReaderPage(path: emptyPage), for: readRequest)
+            return process
+        } catch {
+            process.bury()
+            guard error.kind != .cancelled else { throw error }
+            throw ReaderFailure(.unusable, "it does not start, or reads no page: \(error.message)", isOfReader: true)
         }
-    }
-
-    private func locked<Value>(_ body: () -> Value) -> Value {
-        condition.lock()
-        defer { condition.unlock() }
-        return body()
     }
 }

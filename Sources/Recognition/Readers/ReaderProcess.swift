@@ -53,27 +53,19 @@ package struct ReaderStart: Sendable {
     }
 }
 
-/// Owned by one thread, which has started it: the process ends with that thread. `bury` must be called exactly once.
+/// Owned by one thread, which has started it: the process ends with that thread. `bury` must be called.
 final class ReaderProcess {
-    enum Answer {
-        case line([UInt8])
-        /// The process ended by itself.
-        case ended
-        case timeout
-        case tooMuchMemory(Int)
-        case tooLong
-        case cancelled
-    }
-
     /// How often the memory use of the process is checked while it reads a page.
     private static let pollInterval = Duration.milliseconds(500)
+    /// Loading models takes longer than any page.
+    private static let startTime = Duration.seconds(120)
 
     private let child: SocketChild
     private let memoryByteCount: Int
     private var received: [UInt8] = []
     private(set) var requestCount = 0
     /// Whether it has answered anything: then it can be started here.
-    var hasAnswered = false
+    private var hasAnswered = false
 
     init(_ start: ReaderStart) throws(ReaderFailure) {
         do {
@@ -88,44 +80,52 @@ final class ReaderProcess {
         memoryByteCount = start.memoryByteCount
     }
 
-    /// Asks for a page and waits for the answer.
+    /// Asks for a page and waits for the line that answers it. After a failure it cannot be asked again.
     ///
-    /// - Parameters:
-    ///   - deadline: in nanoseconds of the monotonic clock.
-    ///   - wake: raised when `isCancelled` may have changed.
-    func ask(_ page: ReaderPage, by deadline: Int64, wake: WakeSignal, isCancelled: () -> Bool) throws(ReaderFailure)
-        -> Answer
+    /// - Parameter wake: raised when `isCancelled` may have changed.
+    func ask(_ page: ReaderPage, within pageTimeout: Duration, wake: WakeSignal, isCancelled: () -> Bool)
+        throws(ReaderFailure) -> [UInt8]
     {
+        let deadline: Int64 = (MonotonicClock.now + (hasAnswered ? pageTimeout : pageTimeout + Self.startTime))
+            .nanoseconds
         requestCount += 1
         child.forgetErrors()
         let request = try ReaderProtocol.request(page, number: requestCount)
         // A line fits into the socket's buffer: nothing else is in it.
         let sent = request.withUnsafeBytes { worker_send(child.socket, $0.baseAddress, $0.count, -1) }
-        guard sent == request.count else { return .ended }
+        guard sent == request.count else { throw exitFailure() }
         while true {
             if let end = received.firstIndex(of: UInt8(ascii: "\n")) {
                 let line = Array(received[..<end])
                 received.removeSubrange(...end)
-                return .line(line)
+                hasAnswered = true
+                return line
             }
-            guard received.count <= ReaderLimits.answerByteCount else { return .tooLong }
-            if isCancelled() { return .cancelled }
+            guard received.count <= ReaderLimits.answerByteCount else { throw .answerTooLong }
+            if isCancelled() { throw .givenUp }
             let now = MonotonicClock.now.nanoseconds
-            guard now < deadline else { return .timeout }
+            guard now < deadline else {
+                throw ReaderFailure(.timeout, "the page was not read within \(Int(pageTimeout.inSeconds)) s")
+            }
             let memory = ProcessMetrics.rssBytes(of: child.pid)
-            guard memory <= memoryByteCount else { return .tooMuchMemory(memory) }
+            guard memory <= memoryByteCount else {
+                throw ReaderFailure(.crashed, "the fallback engine used \(memory >> 20) MiB of memory for the page")
+            }
             let timeout = min(deadline - now, Self.pollInterval.nanoseconds)
             let ready: [CInt] = child.readable([child.socket, wake.descriptor], within: timeout)
             if ready.contains(wake.descriptor) { wake.clear() }
-            if ready.contains(child.socket), child.receive({ received += $0 }) == .end { return .ended }
+            if ready.contains(child.socket), child.receive({ received += $0 }) == .end { throw exitFailure() }
         }
     }
 
-    /// Ends the process, and those that it has started, if they still live. Gives what was last heard of it: "exit status 1:
-    /// ModuleNotFoundError: …".
-    func bury(timeout: Duration = .zero) -> String {
-        let death: WorkerDeath = child.bury(timeout: timeout, withGroup: true)
+    /// Ends the process, and those that it has started, if they still live.
+    func bury() { child.bury(withGroup: true) }
+
+    /// Reaps a process that has ended by itself, and tells what was last heard of it: "exit status 1: ModuleNotFoundError: …".
+    private func exitFailure() -> ReaderFailure {
+        let death: WorkerDeath = child.bury(timeout: .seconds(2), withGroup: true)
         let how = death.wasSignalled ? "signal \(death.code)" : "exit status \(death.code)"
-        return death.lastWords.isEmpty ? how : "\(how): \(death.lastWords)"
+        let words = death.lastWords.isEmpty ? how : "\(how): \(death.lastWords)"
+        return ReaderFailure(.crashed, "the fallback engine exited while processing the page (\(words))")
     }
 }

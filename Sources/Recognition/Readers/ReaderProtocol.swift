@@ -83,9 +83,7 @@ enum ReaderProtocol {
                 isOfReader: answer.error?.retry ?? false)
         }
         let text = answer.text ?? (answer.lines ?? []).map(\.text).joined(separator: "\n")
-        guard text.utf8.count <= ReaderLimits.textByteCount else {
-            throw ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
-        }
+        guard text.utf8.count <= ReaderLimits.textByteCount else { throw .textTooLong }
         var reading = PageReading(text: text, confidence: confidence(answer.lines ?? []))
         if let geometry = try? JSONDecoder().decode(Geometry.self, from: Data(line)),
             var stored = page(geometry, confidence: reading.confidence ?? 0).map({ StoredPage($0) })
