@@ -1,4 +1,4 @@
-// Runs and quantiles, which the text of PDFs, layout and Markdown all need.
+// Runs, binary search and quantiles, which the text of PDFs, layout and Markdown all need.
 
 extension Collection {
     /// Divides the elements wherever one does not continue the one before it.
@@ -13,6 +13,18 @@ extension Collection {
             if groups.last.map({ continues($0, next) }) != true { groups.append([]) }
             groups[groups.count - 1].append(next)
         }
+    }
+}
+
+extension RandomAccessCollection where Index == Int {
+    /// The first index that passes a test, which all later ones pass too; `endIndex` if none does.
+    @inlinable package func partitionPoint(where test: (Element) -> Bool) -> Int {
+        var (low, high): (Int, Int) = (startIndex, endIndex)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if test(self[middle]) { high = middle } else { low = middle + 1 }
+        }
+        return low
     }
 }
 

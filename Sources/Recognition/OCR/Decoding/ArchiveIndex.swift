@@ -4,6 +4,7 @@
 // unmentioned.
 
 import ClusterModel
+import PageModel
 
 struct ArchiveIndex {
     /// The location of a member within the archive that directly contains it.
@@ -69,12 +70,8 @@ struct ArchiveIndex {
 
     /// The member that has a page, counted from 1, and the page's number in it.
     func entry(ofPage number: Int) -> (entry: Entry, number: Int) {
-        var (low, high) = (0, entries.count - 1)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if pageEnds[middle] < number { low = middle + 1 } else { high = middle }
-        }
-        return (entries[low], number - pageEnds[low] + entries[low].pageCount)
+        let index: Int = pageEnds.dropLast().partitionPoint { $0 >= number }
+        return (entries[index], number - pageEnds[index] + entries[index].pageCount)
     }
 
     /// Names the members that were passed over; nil if none was.

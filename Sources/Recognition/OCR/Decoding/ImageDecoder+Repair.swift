@@ -79,7 +79,12 @@ extension ImageDecoder {
     /// Decodes the only page of any other format.
     func decodeSingle(_ header: ImageHeader) throws(Failure) -> DecodedPage {
         if format == .jpeg2000 { return try decodeJPEG2000(header) }
-        if format == .gif, let opaque = GIFTransparency.onWhite(bytes) {
+        let white: [UInt8] = [0xFF, 0xFF, 0xFF]
+        if let offset = header.transparentColourOffset, offset + white.count <= bytes.count,
+            !ByteView(bytes).starts(with: white, at: offset)
+        {
+            var opaque = Array(bytes)
+            opaque.replaceSubrange(offset..<offset + white.count, with: white)
             return try page(Self.attempt(corrected: opaque), orientation: header.orientation, damage: nil)
         }
         if format == .png, let key = PNGColourKey(ByteView(bytes)) {

@@ -38,9 +38,14 @@ extension ImageHeader {
         var position = 13 + colourTableByteCount(screenFlags)
         var first: ImageHeader?
         var pixels = 0
+        var transparent: Int?
         scan: while let introducer = view.byte(position) {
             switch introducer {
             case 0x21:
+                // Graphic control extension (GIF89a §23).
+                if view.byte(position + 1) == 0xF9, let flags = view.byte(position + 3), flags & 1 != 0 {
+                    transparent = view.byte(position + 6).map(Int.init)
+                }
                 position = skippingSubBlocks(view, from: position + 2)
             case 0x2C:
                 guard let width = view.uint16(position + 5, bigEndian: false),
@@ -55,7 +60,13 @@ extension ImageHeader {
                     )
                 }
                 first?.hasMoreImages = true
-                if first == nil { first = ImageHeader(width: width, height: height, decodedBitsPerPixel: 8) }
+                if first == nil {
+                    first = ImageHeader(width: width, height: height, decodedBitsPerPixel: 8)
+                    let (table, tableFlags) = flags & 0x80 != 0 ? (position + 10, flags) : (13, screenFlags)
+                    if let transparent, 3 * transparent < colourTableByteCount(tableFlags) {
+                        first?.transparentColourOffset = table + 3 * transparent
+                    }
+                }
                 position = skippingSubBlocks(view, from: position + 11 + colourTableByteCount(flags))
             default:
                 break scan
@@ -65,11 +76,11 @@ extension ImageHeader {
         return first
     }
 
-    static func colourTableByteCount(_ flags: UInt8) -> Int {
+    private static func colourTableByteCount(_ flags: UInt8) -> Int {
         flags & 0x80 == 0 ? 0 : 3 << (Int(flags & 7) + 1)
     }
 
-    static func skippingSubBlocks(_ view: ByteView, from start: Int) -> Int {
+    private static func skippingSubBlocks(_ view: ByteView, from start: Int) -> Int {
         var position = start
         while let length = view.byte(position), length > 0 { position += Int(length) + 1 }
         return position + 1

@@ -16,6 +16,9 @@ struct ImageHeader: Hashable, Sendable {
     var hasMoreImages = false
     /// What about the image explains that no decoder takes it; nil where that is rather damage.
     var unsupportedKind: String?
+    /// Where a GIF has the colour that its first image calls transparent. Viewers show the paper there, and decoders the
+    /// colour, which is mostly black.
+    var transparentColourOffset: Int?
 
     /// Reads the header of a format that leptonica decodes, other than TIFF.
     ///

@@ -182,25 +182,23 @@ struct TIFFFile {
         return first
     }
 
-    func pointer(at offset: Int) -> Int? {
-        if isBigTIFF {
-            return view.integer(offset, as: UInt64.self, bigEndian: isBigEndian).map { Int(clamping: $0) }
+    func pointer(at offset: Int) -> Int? { number(at: offset, size: isBigTIFF ? 8 : 4) }
+
+    /// An unsigned number of 1, 2, 4 or 8 bytes.
+    private func number(at offset: Int, size: Int) -> Int? {
+        switch size {
+        case 1: view.byte(offset).map(Int.init)
+        case 2: view.uint16(offset, bigEndian: isBigEndian)
+        case 4: view.uint32(offset, bigEndian: isBigEndian)
+        default: view.integer(offset, as: UInt64.self, bigEndian: isBigEndian).map { Int(clamping: $0) }
         }
-        return view.uint32(offset, bigEndian: isBigEndian)
     }
 
     /// The directory at an offset and the pointer to the next; nil if it does not lie within the file.
     func directory(at offset: Int) -> (TIFFDirectory, next: Int?)? {
         let countSize = isBigTIFF ? 8 : 2
         let entrySize = isBigTIFF ? 20 : 12
-        let entryCount: Int
-        if isBigTIFF {
-            guard let count = view.integer(offset, as: UInt64.self, bigEndian: isBigEndian) else { return nil }
-            entryCount = Int(clamping: count)
-        } else {
-            guard let count = view.uint16(offset, bigEndian: isBigEndian) else { return nil }
-            entryCount = count
-        }
+        guard let entryCount = number(at: offset, size: countSize) else { return nil }
         let entries = offset + countSize
         guard entries <= view.count, entryCount <= (view.count - entries) / entrySize else { return nil }
         var directory = TIFFDirectory(offset: offset)
@@ -215,8 +213,8 @@ struct TIFFFile {
             {
                 directory.resolution = Double(over) / Double(under)
             }
-            guard let tag = view.uint16(entry, bigEndian: isBigEndian), Self.tags.contains(tag),
-                known.insert(tag).inserted, let (value, valueOffset) = firstValue(of: entry)
+            guard let tag = view.uint16(entry, bigEndian: isBigEndian), known.insert(tag).inserted,
+                let (value, valueOffset) = firstValue(of: entry)
             else { continue }
             switch tag {
             case 259: directory.compression = value
@@ -251,10 +249,6 @@ struct TIFFFile {
         return (directory, pointer(at: entries + entryCount * entrySize))
     }
 
-    private static let tags: Set<Int> = [
-        254, 255, 256, 257, 258, 259, 262, 266, 273, 274, 277, 279, 281, 296, 322, 323, 330, 338, 339, 50_706,
-    ]
-
     /// Offsets in an entry, the first of them.
     private func values(of entry: Int, atMost limit: Int) -> [Int] {
         guard let count = pointer(at: entry + 4), count > 0, let (first, offset) = firstValue(of: entry) else {
@@ -263,11 +257,7 @@ struct TIFFFile {
         let size = isBigTIFF && view.uint16(entry + 2, bigEndian: isBigEndian) != 4 ? 8 : 4
         guard count > 1 else { return [first] }
         let start = isBigEndian ? offset - size + 1 : offset
-        return (0..<min(count, limit)).compactMap { index in
-            size == 4
-                ? view.uint32(start + index * size, bigEndian: isBigEndian)
-                : view.integer(start + index * size, as: UInt64.self, bigEndian: isBigEndian).map { Int(clamping: $0) }
-        }
+        return (0..<min(count, limit)).compactMap { number(at: start + $0 * size, size: size) }
     }
 
     /// First value of an entry of an integer type, and where its lowest byte stands. Signed types are taken as unsigned:
@@ -290,13 +280,6 @@ struct TIFFFile {
             offset = outside
         }
         let lowest = isBigEndian ? offset.addingReportingOverflow(size - 1).partialValue : offset
-        let value: Int? =
-            switch size {
-            case 1: view.byte(offset).map(Int.init)
-            case 2: view.uint16(offset, bigEndian: isBigEndian)
-            case 4: view.uint32(offset, bigEndian: isBigEndian)
-            default: view.integer(offset, as: UInt64.self, bigEndian: isBigEndian).map { Int(clamping: $0) }
-            }
-        return value.map { ($0, lowest) }
+        return number(at: offset, size: size).map { ($0, lowest) }
     }
 }

@@ -25,20 +25,15 @@ extension PDFDocument {
                 + "/Length \(image.count) >>\nstream\n",
         ]
         var file = Array("%PDF-1.5\n".utf8)
-        var offsets: [Int] = []
+        var table: String = "xref\n0 \(objects.count + 1)\n0000000000 65535 f \n"
         for (index, object) in objects.enumerated() {
-            offsets.append(file.count)
+            table += "\(String(10_000_000_000 + file.count).dropFirst()) 00000 n \n"
             file += Array("\(index + 1) 0 obj\n\(object)".utf8)
             if index == objects.count - 1 { file += Array(image) + Array("\nendstream".utf8) }
             file += Array("\nendobj\n".utf8)
         }
-        let table = file.count
-        file += Array("xref\n0 \(offsets.count + 1)\n0000000000 65535 f \n".utf8)
-        for offset in offsets {
-            let digits = String(offset)
-            file += Array("\(String(repeating: "0", count: max(10 - digits.count, 0)))\(digits) 00000 n \n".utf8)
-        }
-        file += Array("trailer\n<< /Size \(offsets.count + 1) /Root 1 0 R >>\nstartxref\n\(table)\n%%EOF\n".utf8)
+        file += Array(
+            "\(table)trailer\n<< /Size \(objects.count + 1) /Root 1 0 R >>\nstartxref\n\(file.count)\n%%EOF\n".utf8)
         let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: file.count, alignment: 8)
         defer { copy.deallocate() }
         copy.copyBytes(from: file)

@@ -13,18 +13,6 @@ extension Collection {
     }
 }
 
-extension RandomAccessCollection where Index == Int {
-    /// The first index that passes a test, which all later ones pass too; `endIndex` if none does.
-    func partitionPoint(where test: (Element) -> Bool) -> Int {
-        var (low, high): (Int, Int) = (startIndex, endIndex)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if test(self[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
-    }
-}
-
 extension [PageBox] {
     /// The indices in an order that holds each box back until all that lie above it have come, and is otherwise
     /// unchanged. The time is quadratic.
