@@ -5,20 +5,6 @@ import ClusterModel
 import PageFormats
 import PageModel
 
-/// What holds for the reading of one page.
-struct PageJob {
-    /// In its file, from 1.
-    let number: Int
-    /// As the job names it.
-    let language: String
-    let directory: String
-    var profile: Profile
-    let limits: RecognitionLimits
-    let deadline: ProcessorClock.Instant
-    /// The models among which its language is chosen; none if the job names it.
-    var candidates: [NamedModel] = []
-}
-
 /// What recognition made of the pixels of a page.
 struct ScannedPage {
     /// In the pixels of the decoded page as it lies afterwards.
@@ -53,38 +39,29 @@ struct ScannedPage {
 extension Recogniser {
     /// Reads a page of a file.
     ///
-    /// - Parameter used: told each engine before it reads.
     /// - Throws: as `recognise`.
-    func read(_ file: ImageDecoder, _ job: PageJob, keepsPicture: Bool, used: (Engine) -> Void) throws(Failure)
-        -> ReadPage
-    {
+    func read(_ file: ImageDecoder, _ job: PageJob) throws(Failure) -> ReadPage {
         let (decoder, number) = try file.source(ofPage: job.number)
         if let document = decoder.document {
-            return try read(page: number, of: document, job, keepsPicture: keepsPicture, used: used)
+            return try read(page: number, of: document, job)
         }
         var page: DecodedPage = try decoder.decode(page: number)
         var layer = PageLayer(isArchival: job.profile.isArchival)
         layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
         layer.isRepaired = page.damage != nil
-        let scanned: ScannedPage = try scan(&page, job, keepsPicture: keepsPicture, used: used)
+        let scanned: ScannedPage = try scan(&page, job)
         return scanned.read(layer: layer)
     }
 
     /// Prepares and recognises the pixels of a page, which may rotate and deskew them.
     ///
-    /// - Parameters:
-    ///   - keepsPixels: whether `page` must still have its image afterwards. A plain reading otherwise takes it.
-    ///   - used: told the engine before it reads.
+    /// - Parameter keepsPixels: whether `page` must still have its image afterwards. A plain reading otherwise takes it.
     /// - Throws: as `recognise`.
-    func scan(
-        _ page: inout DecodedPage, _ job: PageJob, keepsPixels: Bool = false, keepsPicture: Bool, used: (Engine) -> Void
-    ) throws(Failure) -> ScannedPage {
+    func scan(_ page: inout DecodedPage, _ job: PageJob, keepsPixels: Bool = false) throws(Failure) -> ScannedPage {
         let shownDegrees: Double = page.inFile.leftDegrees
         let prepared: PreparedPage = try prepare(&page, job)
         func reading(_ page: inout DecodedPage, _ prepared: PreparedPage) throws(Failure) -> ScannedPage {
-            try read(
-                &page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels, keepsPicture: keepsPicture,
-                used: used)
+            try read(&page, prepared, job, shownDegrees: shownDegrees, keepsPixels: keepsPixels)
         }
         let printed: ScannedPage = try readPrint(&page, prepared, job, with: reading)
         let whole: ScannedPage = try addHandwriting(to: printed, on: page, job)
@@ -128,16 +105,15 @@ extension Recogniser {
     ///
     /// - Parameter shownDegrees: how the page lay in its file before it was prepared.
     private func read(
-        _ page: inout DecodedPage, _ prepared: PreparedPage, _ job: PageJob, shownDegrees: Double, keepsPixels: Bool,
-        keepsPicture: Bool, used: (Engine) -> Void
+        _ page: inout DecodedPage, _ prepared: PreparedPage, _ job: PageJob, shownDegrees: Double, keepsPixels: Bool
     ) throws(Failure) -> ScannedPage {
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
-        used(engine)
-        var original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
+        job.used(engine)
+        var original: OriginalPage? = job.keepsPicture ? OriginalPage(page) : nil
         let read: RecognisedPage = try read(
-            &page, with: engine, job, isClean: prepared.isClean, keepsPixels: keepsPixels)
+            &page, with: engine, job.read(by: engine), isClean: prepared.isClean, keepsPixels: keepsPixels)
         // A fallback engine's boxes must fit the page as the passes have rotated it.
-        if keepsPicture, page.image != nil { original = OriginalPage(page) }
+        if job.keepsPicture, page.image != nil { original = OriginalPage(page) }
         var notes = PageNotes(damage: page.damage, enhancement: read.enhancement.isNone ? nil : read.enhancement)
         notes.remark = read.remark
         notes.estimate = ErrorModel.estimate(
@@ -162,26 +138,23 @@ extension Recogniser {
         throws(Failure)
         -> RecognisedPage
     {
-        let context = PageContext(
-            number: job.number, language: engine.language, models: engine.namedModels, directory: job.directory,
-            profile: job.profile, limits: job.limits, deadline: job.deadline)
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsPixels else {
-            let read: RecognisedPage = try recognise(&page, context, isClean: isClean)
+            let read: RecognisedPage = try recognise(&page, job, isClean: isClean)
             // The enhanced passes can take a single short line for dirt.
             guard job.profile.quality == .auto, read.page.words.isEmpty, read.reading.page.has_ink else { return read }
-            let plain: RecognisedPage = try readPlain(page.shared(), of: page, with: engine, context)
+            let plain: RecognisedPage = try readPlain(page.shared(), of: page, with: engine, job)
             let estimate = ErrorModel.estimate(plain.page, facts: plain.reading.page, isPlain: true, engine: engine)
             return plain.page.lines.count == 1 || estimate?.rate ?? 1 < 1 ? plain : read
         }
         let image: OpaquePointer? = page.take()
-        return try readPlain(image, of: page, with: engine, context)
+        return try readPlain(image, of: page, with: engine, job)
     }
 
     private func readPlain(
-        _ image: OpaquePointer?, of page: borrowing DecodedPage, with engine: Engine, _ context: PageContext
+        _ image: OpaquePointer?, of page: borrowing DecodedPage, with engine: Engine, _ job: PageJob
     ) throws(Failure) -> RecognisedPage {
         let reading: PageReading = try engine.read(
-            image, of: page, number: context.number, profile: context.profile, remaining: context.remaining)
+            image, of: page, number: job.number, profile: job.profile, remaining: job.remaining)
         return (try reading.model(), reading, PageEnhancement(), nil, nil)
     }
 }

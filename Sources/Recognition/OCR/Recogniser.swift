@@ -140,18 +140,19 @@ package final class Recogniser {
         var unnamed: [String] = []
         for number in decoder.pageNumbers {
             pageBegins(number)
+            var engine: Engine?
             let job = PageJob(
                 number: number, language: language, directory: directory, profile: profile, limits: limits,
-                deadline: ProcessorClock.now + limits.pageDeadline, candidates: choices)
+                deadline: ProcessorClock.now + limits.pageDeadline, candidates: choices, keepsPicture: picture != nil,
+                used: { used in
+                    engine = used
+                    models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
+                })
             let member: String? = decoder.member(ofPage: number)
-            var engine: Engine?
             var page: ReadPage
             do throws(Failure) {
                 if let failure = tolerance.lostPages[number] { throw failure }
-                page = try read(decoder, job, beside: existing, keepsPicture: picture != nil) { used in
-                    engine = used
-                    models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
-                }
+                page = try read(decoder, job, beside: existing)
                 if page.result.needsFallback, let bytes = page.original?.encoded(sidePixels: pictureSidePixels) {
                     picture?(number, bytes)
                 }

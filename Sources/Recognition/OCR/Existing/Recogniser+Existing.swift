@@ -11,19 +11,15 @@ extension Recogniser {
     /// Reads a page of a file, which may have existing OCR.
     ///
     /// - Throws: as `recognise`.
-    func read(
-        _ file: ImageDecoder, _ job: PageJob, beside existing: ExistingPages?, keepsPicture: Bool,
-        used: (Engine) -> Void
-    ) throws(Failure) -> ReadPage {
-        guard let existing else { return try self.read(file, job, keepsPicture: keepsPicture, used: used) }
+    func read(_ file: ImageDecoder, _ job: PageJob, beside existing: ExistingPages?) throws(Failure) -> ReadPage {
+        guard let existing else { return try self.read(file, job) }
         func unused(_ read: ReadPage, because reason: String) -> ReadPage {
             var read: ReadPage = read
             read.result.notes.add(remark: "the existing OCR in \(existing.name) was not used: \(reason)")
             return read
         }
         guard var old = existing[job.number] else {
-            return unused(
-                try self.read(file, job, keepsPicture: keepsPicture, used: used), because: existing.problem ?? "")
+            return unused(try self.read(file, job), because: existing.problem ?? "")
         }
         let isKept: Bool = job.profile.existingText == .keep && !old.regions.isEmpty
         let isTrusted: Bool = isKept && !existing.namesOtherImage(atPage: job.number)
@@ -42,7 +38,7 @@ extension Recogniser {
         }
         // Recognition may rotate the pixels.
         let shown: (page: Page, lostCount: Int)? = fitted.map { pixels.withoutConcealedWords($0) }
-        var scanned: ScannedPage = try scan(&pixels, job, keepsPixels: true, keepsPicture: keepsPicture, used: used)
+        var scanned: ScannedPage = try scan(&pixels, job, keepsPixels: true)
         let engine: Engine = try self.engine(for: scanned.language, in: job.directory)
         let toScan: PageMap = sheet.geometry.file.left.then(scanned.geometry.file.left.inverse)
         let comparison = ReadingComparison(old: fitted ?? old, new: scanned.page, map: toScan, model: engine.knowledge)

@@ -18,9 +18,7 @@ extension Recogniser {
     /// Reads a page of a PDF, counted from 1.
     ///
     /// - Throws: as `recognise`.
-    func read(page number: Int, of document: PDFDocument, _ job: PageJob, keepsPicture: Bool, used: (Engine) -> Void)
-        throws(Failure) -> ReadPage
-    {
+    func read(page number: Int, of document: PDFDocument, _ job: PageJob) throws(Failure) -> ReadPage {
         let pageLayer = PageLayer(isArchival: job.profile.isArchival)
         var read: ReadPage
         if let drawn = try PDFPage(number, of: document, limits: job.limits) {
@@ -31,11 +29,11 @@ extension Recogniser {
             reading.pageLayer.hasNoCoveredWords = drawn.text.counts.concealed == 0
             read =
                 try job.profile.existingText == .ignore
-                ? readIgnoringText(reading, keepsPicture: keepsPicture, used: used)
-                : readWithText(&reading, keepsPicture: keepsPicture, used: used)
+                ? readIgnoringText(reading)
+                : readWithText(&reading)
         } else {
             var page = try document.render(page: number, limits: job.limits)
-            var scanned = try scan(&page, job, keepsPicture: keepsPicture, used: used)
+            var scanned = try scan(&page, job)
             var remarks = PDFRemarks()
             remarks.compareAnnotations(ofPage: number, in: document, with: scanned.page)
             remarks.apply(to: &scanned.page, &scanned.notes)
@@ -45,25 +43,21 @@ extension Recogniser {
         return read
     }
 
-    private func readIgnoringText(_ reading: PDFReading, keepsPicture: Bool, used: (Engine) -> Void) throws(Failure)
-        -> ReadPage
-    {
+    private func readIgnoringText(_ reading: PDFReading) throws(Failure) -> ReadPage {
         var page = try reading.document.render(page: reading.number, limits: reading.job.limits)
-        var scanned = try scan(&page, reading.job, keepsPicture: keepsPicture, used: used)
+        var scanned = try scan(&page, reading.job)
         let shown = reading.drawn.text.shown
         let staying = shown + (reading.isLayerRemovable(beside: shown) ? [] : reading.layer)
         scanned.page.markAsInPDF(reading.mapped(staying, to: scanned.geometry))
         return scanned.read(layer: reading.pageLayer)
     }
 
-    private func readWithText(_ reading: inout PDFReading, keepsPicture: Bool, used: (Engine) -> Void) throws(Failure)
-        -> ReadPage
-    {
+    private func readWithText(_ reading: inout PDFReading) throws(Failure) -> ReadPage {
         let job = reading.job
         let isAutomatic = LanguageSpecification.isAutomatic(job.language)
         let language = language(of: isAutomatic ? reading.drawn.text.shown + reading.layer : [], job)
         let engine = try self.engine(for: language.name, in: job.directory)
-        used(engine)
+        job.used(engine)
         try reading.drawn.text.checkFonts(model: engine.knowledge) { strip, isRetry throws(Failure) in
             try engine.read(strip, isRetry: isRetry, job)
         }
@@ -77,8 +71,8 @@ extension Recogniser {
             notes.damage = page.damage
             if reading.needsRecognition(of: page) {
                 // Before recognition turns it, because text that outweighs its scan stays as the page shows it.
-                original = keepsPicture ? OriginalPage(page) : nil
-                var scanned = try scan(&page, job, keepsPixels: true, keepsPicture: keepsPicture, used: used)
+                original = job.keepsPicture ? OriginalPage(page) : nil
+                var scanned = try scan(&page, job, keepsPixels: true)
                 let reader = try self.engine(for: scanned.language, in: job.directory)
                 let toScan = reading.map(to: scanned.geometry)
                 let own = reading.merge(&scanned.page, of: page, layer: reading.layer, map: toScan, reader)
@@ -125,7 +119,7 @@ extension Recogniser {
             var page =
                 try profile.quality == .plain || profile.quality == .auto
                 ? engine.read(picture: pixels, job)
-                : scan(&pixels, job, keepsPixels: true, keepsPicture: false) { _ in }.page
+                : scan(&pixels, job, keepsPixels: true).page
             let map = toPicture.then(pixels.inFile.left.inverse)
             let own = reading.merge(&page, of: pixels, layer: layer, map: { _ in map }, engine)
             reading.remarks.omitted += page.removeNoise(model: engine.knowledge)

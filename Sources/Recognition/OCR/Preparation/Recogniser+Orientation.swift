@@ -10,11 +10,10 @@ struct PageSample {
     let body: PageBody
     /// The language specification that reads them first.
     let reader: String
-    let directory: String
-    let deadline: ProcessorClock.Instant
+    let job: PageJob
 
     /// Those of the reader.
-    var scripts: Set<String> { Set(NamedModel.all(of: reader, in: directory).map(\.properties.script)) }
+    var scripts: Set<String> { Set(NamedModel.all(of: reader, in: job.directory).map(\.properties.script)) }
 }
 
 extension Recogniser {
@@ -69,10 +68,8 @@ extension Recogniser {
     /// Turns a page so that its body is upright; tells by how many quarter turns, 0...3.
     ///
     /// - Throws: as `prepare`.
-    func turnUpright(
-        _ page: inout DecodedPage, reader: String, in directory: String, deadline: ProcessorClock.Instant
-    ) throws(Failure) -> Int {
-        let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
+    func turnUpright(_ page: inout DecodedPage, _ job: PageJob) throws(Failure) -> Int {
+        let sample = PageSample(body: try PageBody(page), reader: job.language, job: job)
         let turns: Int =
             if let legible = try legibleRotation(of: page, sample) { legible.quarterTurns } else {
                 try fallbackRotation(of: page, sample, try detect(in: page.image))
@@ -101,7 +98,7 @@ extension Recogniser {
         let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, detection)[0][0].name
         let turns = try fallbackRotation(
             of: page,
-            PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline),
+            PageSample(body: sample.body, reader: reader, job: sample.job),
             detection)
         try page.turn(quarterTurns: turns)
         if turns != detection?.quarterTurns ?? 0 {
@@ -127,8 +124,7 @@ extension Recogniser {
             let key = PageBody.Key(language: language ?? sample.reader, quarterTurns: quarterTurns, index: index)
             if sample.body.readings[key] == nil {
                 guard let line = sample.body.line(index, of: page, quarterTurns: quarterTurns) else { break }
-                sample.body.readings[key] = try read(
-                    line, language: key.language, in: sample.directory, deadline: sample.deadline)
+                sample.body.readings[key] = try read(line, language: key.language, sample.job)
             }
             sum.append(sample.body.readings[key] ?? LineReading())
         }
@@ -138,15 +134,9 @@ extension Recogniser {
     /// Reads a line or a word that has been cut out of a page.
     ///
     /// - Throws: as `prepare`.
-    func read(_ line: LineImage, language: String, in directory: String, deadline: ProcessorClock.Instant)
-        throws(Failure) -> LineReading
-    {
-        let engine: Engine = try engine(for: language, in: directory)
-        do {
-            return try engine.read(line, deadline: deadline)
-        } catch {
-            forget(engine)
-            throw error
+    func read(_ line: LineImage, language: String, _ job: PageJob) throws(Failure) -> LineReading {
+        try withEngine(job, language: language) { engine throws(Failure) in
+            try engine.read(line, deadline: job.deadline)
         }
     }
 
@@ -250,8 +240,7 @@ extension Recogniser {
             var detection = try quickScript(of: page, sample, quarterTurns: sample.body.levelTurns[0]),
             let model = candidates.first(where: { $0.properties.script == detection.script })
         else { return nil }
-        let other = PageSample(
-            body: sample.body, reader: model.name, directory: sample.directory, deadline: sample.deadline)
+        let other = PageSample(body: sample.body, reader: model.name, job: sample.job)
         guard let legible = try legibleRotation(of: page, other),
             legible.quarterTurns == (sample.body.levelTurns[0] + detection.quarterTurns) % 4
         else { return nil }

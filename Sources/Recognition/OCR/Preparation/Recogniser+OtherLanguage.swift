@@ -84,7 +84,7 @@ extension Recogniser {
     private func readsLinesBetter(_ rival: String, than own: String, on page: borrowing DecodedPage, _ job: PageJob)
         throws(Failure) -> Bool
     {
-        let sample = PageSample(body: try PageBody(page), reader: own, directory: job.directory, deadline: job.deadline)
+        let sample = PageSample(body: try PageBody(page), reader: own, job: job)
         let reading: LineReading = try read(RivalBounds.lineCount, of: page, sample, language: rival)
         let first: LineReading = try read(RivalBounds.lineCount, of: page, sample)
         return reading.isConfident(RivalBounds.lineShare) && reading.letters > RivalBounds.lineLead * first.letters
@@ -106,7 +106,7 @@ extension Recogniser {
         for rival in rivals {
             var accented: [LineReading] = []
             for (word, image) in sample {
-                let reading: LineReading = try read(image, language: rival, in: job.directory, deadline: job.deadline)
+                let reading: LineReading = try read(image, language: rival, job)
                 if Self.addsAccent(reading, to: word) { accented.append(reading) }
             }
             let letters: Double = accented.reduce(0) { $0 + $1.letters }

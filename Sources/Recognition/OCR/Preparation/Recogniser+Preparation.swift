@@ -46,7 +46,7 @@ extension Recogniser {
     ///
     /// - Throws: what fails the job: `languageUnavailable`, `outOfMemory`, `timeout`, `engineError`.
     func prepare(_ page: inout DecodedPage, _ job: PageJob) throws(Failure) -> PreparedPage {
-        let (language, directory, profile, deadline) = (job.language, job.directory, job.profile, job.deadline)
+        let (language, profile) = (job.language, job.profile)
         let (isAutomatic, isNeeded) = (LanguageSpecification.isAutomatic(language), Cascade(profile).prepares)
         guard isAutomatic || isNeeded || profile.rotatesPages || profile.deskews else {
             return PreparedPage(language: language, findings: nil)
@@ -54,14 +54,14 @@ extension Recogniser {
         var findings = PageFindings()
         let candidates = job.candidates
         if isAutomatic, candidates.isEmpty {
-            throw Failure(.languageUnavailable, "no language is installed in \(directory)")
+            throw Failure(.languageUnavailable, "no language is installed in \(job.directory)")
         }
         var detection: OrientationDetector.Detection?
         var body: PageBody?
         var isClean: Bool = false
         if isAutomatic || isNeeded || profile.rotatesPages {
             let reader = isAutomatic ? Self.choices(candidates, nil)[0][0].name : language
-            let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
+            let sample = PageSample(body: try PageBody(page), reader: reader, job: job)
             detection = try turnUpright(&page, sample, choosingAmong: candidates)
             if detection?.quarterTurns == 0 { body = sample.body }
             if isNeeded, body != nil { isClean = try seemsClean(page, sample) }
@@ -77,7 +77,7 @@ extension Recogniser {
         var found = choices[0][0].name
         if choices.count > 1 || choices[0].count > 1 {
             let level: PageBody = if let body, findings.skewDegrees == 0 { body } else { try PageBody(page) }
-            let sample = PageSample(body: level, reader: found, directory: directory, deadline: deadline)
+            let sample = PageSample(body: level, reader: found, job: job)
             var isOpen: Bool = !isClean || choices.count > 1
             if !isOpen { isOpen = try suggestsOther(thanFirstOf: choices[0], on: page, sample) }
             if isOpen {

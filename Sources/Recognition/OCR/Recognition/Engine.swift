@@ -113,7 +113,7 @@ final class Engine {
     /// - Throws: as `read`.
     func read(picture: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> Page {
         let (reading, image) = (PageReading(number: job.number), picture.shared())
-        withRequest(job.profile, remaining: ProcessorClock.now.duration(to: job.deadline)) { given in
+        withRequest(job.profile, remaining: job.remaining) { given in
             var request: ocr_request = given.pointee
             request.is_picture = true
             ocr_engine_recognise(handle, image, &request, nil, &reading.page)
@@ -126,12 +126,10 @@ final class Engine {
     ///
     /// - Returns: the clockwise quarter turns, 0 or 2, after which they are upright; nil where there is nothing legible.
     /// - Throws: as `read`.
-    func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure)
-        -> Int?
-    {
+    func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> Int? {
         var turns: Int32 = 0
-        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
-            ocr_survey_sample_tables(survey.handle, handle, $0, context.repairsLigatures, &turns)
+        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
+            ocr_survey_sample_tables(survey.handle, handle, $0, job.repairsLigatures, &turns)
         }
         try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
         return turns < 0 ? nil : Int(turns)
@@ -140,9 +138,9 @@ final class Engine {
     /// Reads the tables of a page into its survey.
     ///
     /// - Throws: as `read`.
-    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
-        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
-            ocr_survey_read_tables(survey.handle, handle, $0, context.repairsLigatures)
+    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ job: PageJob) throws(Failure) {
+        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
+            ocr_survey_read_tables(survey.handle, handle, $0, job.repairsLigatures)
         }
         try Self.check(status, page, message: "Tesseract gave up on a row of a table")
     }
@@ -152,9 +150,9 @@ final class Engine {
     /// - Throws: as `read`.
     func reread(
         _ column: ocr_column, of survey: PageSurvey, in reading: PageReading, of page: borrowing DecodedPage,
-        _ context: PageContext
+        _ job: PageJob
     ) throws(Failure) {
-        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
             ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column)
         }
         try Self.check(status, page, message: "Tesseract gave up on a line of a column")
@@ -164,10 +162,10 @@ final class Engine {
     ///
     /// - Throws: as `read`. After `timeout` the reading has the steps that were finished.
     func complete(
-        _ reading: PageReading, of page: borrowing DecodedPage, _ requested: ocr_completion, _ context: PageContext
+        _ reading: PageReading, of page: borrowing DecodedPage, _ requested: ocr_completion, _ job: PageJob
     ) throws(Failure) {
         var requested: ocr_completion = requested
-        let status: ocr_status = withRequest(context.profile, remaining: context.remaining) {
+        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
             ocr_page_complete(&reading.page, handle, $0, &requested)
         }
         try Self.check(status, page, message: reading.message)

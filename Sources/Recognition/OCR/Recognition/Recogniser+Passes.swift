@@ -87,28 +87,28 @@ extension Recogniser {
     ///
     /// - Parameter isClean: see `PreparedPage`.
     /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
-    func recognise(_ page: inout DecodedPage, _ context: PageContext, isClean: Bool) throws(Failure) -> RecognisedPage {
-        let cascade = Cascade(context.profile)
+    func recognise(_ page: inout DecodedPage, _ job: PageJob, isClean: Bool) throws(Failure) -> RecognisedPage {
+        let cascade = Cascade(job.profile)
         var reusable: PageReading?
         if cascade.readsPlain(isClean: isClean) {
-            let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
-            let reading: PageReading = try read(page, pass, context)
+            let pass: RecognitionPass = shrunk(RecognitionPass(), page, job)
+            let reading: PageReading = try read(page, pass, job)
             let words: Page = try reading.model()
-            let estimate: ErrorEstimate? = try self.estimate(of: reading, isPlain: true, context)
+            let estimate: ErrorEstimate? = try self.estimate(of: reading, isPlain: true, job)
             guard cascade.enhances(words, estimate) || cascade.seeksFadedText(in: reading) else {
                 let droppedCount = Int(reading.page.dropped_line_count)
                 return (words, reading, PageEnhancement(scale: pass.scale ?? 1, droppedLines: droppedCount), nil, nil)
             }
             if !reading.page.is_doubtful, !reading.page.has_ink, cascade.reuses(estimate) { reusable = reading }
         }
-        let findsLayout: Bool = try withEngine(context) { $0.seeksColumns(context.profile) }
-        var best: BestReading = try firstReading(&page, context, seeksColumns: findsLayout, reusing: reusable)
+        let findsLayout: Bool = try withEngine(job) { $0.seeksColumns(job.profile) }
+        var best: BestReading = try firstReading(&page, job, seeksColumns: findsLayout, reusing: reusable)
         var omission: Failure?
-        do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
-        do throws(Failure) { try tryFaded(page, context, best: &best) } catch { omission = omission ?? error }
-        do throws(Failure) { try tryDewarped(page, context, best: &best) } catch { omission = omission ?? error }
-        do throws(Failure) { try rereadCrossedColumns(best, page, context) } catch { omission = omission ?? error }
-        do throws(Failure) { try complete(best, page, context) } catch {
+        do throws(Failure) { try runFurtherPasses(&page, job, best: &best) } catch { omission = error }
+        do throws(Failure) { try tryFaded(page, job, best: &best) } catch { omission = omission ?? error }
+        do throws(Failure) { try tryDewarped(page, job, best: &best) } catch { omission = omission ?? error }
+        do throws(Failure) { try rereadCrossedColumns(best, page, job) } catch { omission = omission ?? error }
+        do throws(Failure) { try complete(best, page, job) } catch {
             guard error.code == .timeout else { throw error }
             omission = omission ?? error
         }
@@ -122,47 +122,43 @@ extension Recogniser {
         return (
             words, best.reading, enhancement,
             omission.map {
-                "page \(context.number): some steps of --quality \(context.profile.quality.rawValue) were skipped: \($0.text)"
+                "page \(job.number): some steps of --quality \(job.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey
         )
     }
 
-    private func estimate(of reading: PageReading, isPlain: Bool, _ context: PageContext) throws(Failure)
-        -> ErrorEstimate?
-    {
+    private func estimate(of reading: PageReading, isPlain: Bool, _ job: PageJob) throws(Failure) -> ErrorEstimate? {
         ErrorModel.estimate(
             try reading.model(), facts: reading.page, isPlain: isPlain,
-            engine: try engine(for: context.language, in: context.directory))
+            engine: try engine(for: job.language, in: job.directory))
     }
 
     /// - Parameter earlier: a reading of the page as it was scanned, which stands unless the survey finds tables.
     private func firstReading(
-        _ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool, reusing earlier: PageReading?
+        _ page: inout DecodedPage, _ job: PageJob, seeksColumns: Bool, reusing earlier: PageReading?
     )
         throws(Failure) -> BestReading
     {
-        let survey: PageSurvey = try self.survey(&page, context, seeksColumns: seeksColumns)
+        let survey: PageSurvey = try self.survey(&page, job, seeksColumns: seeksColumns)
         let pass: RecognitionPass = shrunk(
-            RecognitionPass(survey: survey, usesTables: survey.facts.table_count > 0), page, context)
+            RecognitionPass(survey: survey, usesTables: survey.facts.table_count > 0), page, job)
         if let earlier, !pass.usesTables { return BestReading(reading: earlier, pass: pass, survey: survey) }
-        return BestReading(reading: try read(page, pass, context), pass: pass, survey: survey)
+        return BestReading(reading: try read(page, pass, job), pass: pass, survey: survey)
     }
 
     /// Flattens a page, finds its columns, and reads its tables in whichever way they lie, which may turn it.
-    private func survey(_ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool) throws(Failure)
-        -> PageSurvey
-    {
-        let (survey, turns): (PageSurvey, Int) = try withEngine(context) { engine throws(Failure) in
+    private func survey(_ page: inout DecodedPage, _ job: PageJob, seeksColumns: Bool) throws(Failure) -> PageSurvey {
+        let (survey, turns): (PageSurvey, Int) = try withEngine(job) { engine throws(Failure) in
             let own = try PageSurvey(page, seeksColumns: seeksColumns)
-            guard Rules.tableModes.contains(engine.mode(of: context.profile)) else { return (own, 0) }
+            guard Rules.tableModes.contains(engine.mode(of: job.profile)) else { return (own, 0) }
             let levelling: Int = own.facts.is_sideways ? 1 : 0
             let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
             own.hasColumnsWhenRotated = levelling != 0 && level.regions != nil
-            guard level.proposesTables, let more = try engine.sampleTables(level, of: page, context) else {
+            guard level.proposesTables, let more = try engine.sampleTables(level, of: page, job) else {
                 return (own, 0)
             }
             let upright: PageSurvey = more == 0 ? level : try own.turned(quarterTurns: levelling + more)
-            try engine.readTables(upright, of: page, context)
+            try engine.readTables(upright, of: page, job)
             return upright.facts.table_count > 0 ? (upright, levelling + more) : (own, 0)
         }
         try page.turn(quarterTurns: turns)
@@ -170,7 +166,7 @@ extension Recogniser {
     }
 
     /// Reads the columns alone whose lines have run on across a gutter.
-    private func rereadCrossedColumns(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext)
+    private func rereadCrossedColumns(_ best: BestReading, _ page: borrowing DecodedPage, _ job: PageJob)
         throws(Failure)
     {
         guard let regions = best.survey.regions else { return }
@@ -180,66 +176,61 @@ extension Recogniser {
             let column = ocr_column(
                 region: Int32(region),
                 body: ocr_area(left: body.left, top: body.top, right: body.right, bottom: body.bottom),
-                is_fraktur: context.repairsLigatures)
-            try withEngine(context) { engine throws(Failure) in
-                try engine.reread(column, of: best.survey, in: best.reading, of: page, context)
+                is_fraktur: job.repairsLigatures)
+            try withEngine(job) { engine throws(Failure) in
+                try engine.reread(column, of: best.survey, in: best.reading, of: page, job)
             }
         }
     }
 
     /// Runs the extra passes that a page needs, mainly if its confidence is low: without tables, as scanned, upright,
     /// enlarged, and with local thresholds. Keeps the best reading in `best`.
-    private func runFurtherPasses(_ page: inout DecodedPage, _ context: PageContext, best: inout BestReading)
-        throws(Failure)
-    {
+    private func runFurtherPasses(_ page: inout DecodedPage, _ job: PageJob, best: inout BestReading) throws(Failure) {
         let facts: ocr_survey_facts = best.survey.facts
         let certainTables: Double = facts.has_dense_table ? Rules.certainDenseTables : Rules.certainTables
         if facts.table_count > 0, facts.table_confidence < certainTables {
-            try tryPass(page, shrunk(RecognitionPass(survey: best.survey), page, context), context, best: &best)
+            try tryPass(page, shrunk(RecognitionPass(survey: best.survey), page, job), job, best: &best)
         }
         if best.pass.usesTables, facts.table_share >= Rules.tablePage { return }
         if facts.has_light_letters {
-            try tryPass(page, shrunk(RecognitionPass(scale: 1), page, context), context, best: &best)
+            try tryPass(page, shrunk(RecognitionPass(scale: 1), page, job), job, best: &best)
         }
-        let mayTurn: Bool = !best.pass.usesTables && !context.profile.rotatesPages && !Cascade(context.profile).prepares
+        let mayTurn: Bool = !best.pass.usesTables && !job.profile.rotatesPages && !Cascade(job.profile).prepares
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
         let hasRotatedColumns: Bool = mayTurn && best.survey.hasColumnsWhenRotated
-        if hasRotatedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
+        if hasRotatedColumns { try tryUpright(&page, job, margin: Rules.columnMargin, best: &best) }
         let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
         if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasRotatedColumns {
-            try tryUpright(&page, context, best: &best)
+            try tryUpright(&page, job, best: &best)
         }
         let letters = Int(ocr_image_letter_height(best.survey.image(withoutTables: false)))
         var pass: RecognitionPass = best.pass
-        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, context.limits) {
+        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, job.limits) {
             pass.scale = Rules.enlargement
-            pass.resolution = resolution(pass, letters, context.profile)
-            try tryPass(page, pass, context, best: &best)
+            pass.resolution = resolution(pass, letters, job.profile)
+            try tryPass(page, pass, job, best: &best)
         }
         // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
         if best.survey.regions != nil, !best.reading.page.has_ink { return }
         let isBitonal = page.image.map { ocr_image_is_two_valued($0) } ?? false
         guard best.confidence < Rules.certain, pass.scale != nil || !isBitonal else { return }
         pass.hasLocalThresholds = true
-        pass.resolution = resolution(pass, letters, context.profile)
-        try tryPass(page, pass, context, margin: Rules.margin, best: &best)
+        pass.resolution = resolution(pass, letters, job.profile)
+        try tryPass(page, pass, job, margin: Rules.margin, best: &best)
     }
 
     /// Turns a page that lies the wrong way, and turns it back where it reads no better then.
     private func tryUpright(
-        _ page: inout DecodedPage, _ context: PageContext, margin: Double = 1, best: inout BestReading
+        _ page: inout DecodedPage, _ job: PageJob, margin: Double = 1, best: inout BestReading
     )
         throws(Failure)
     {
-        let turns: Int = try turnUpright(
-            &page, reader: context.language, in: context.directory, deadline: context.deadline)
+        let turns: Int = try turnUpright(&page, job)
         guard turns != 0 else { return }
         do throws(Failure) {
             let survey: PageSurvey = try best.survey.turned(quarterTurns: turns)
-            if try tryPass(
-                page, shrunk(RecognitionPass(survey: survey), page, context), context, margin: margin, best: &best)
-            {
+            if try tryPass(page, shrunk(RecognitionPass(survey: survey), page, job), job, margin: margin, best: &best) {
                 best.survey = survey
                 return
             }
@@ -251,27 +242,23 @@ extension Recogniser {
     }
 
     /// Reads a page that has faded text beside dark text again, with a threshold for each tile (adaptive Otsu).
-    private func tryFaded(_ page: borrowing DecodedPage, _ context: PageContext, best: inout BestReading)
-        throws(Failure)
-    {
-        guard Cascade(context.profile).seeksFadedText(in: best.reading) else { return }
+    private func tryFaded(_ page: borrowing DecodedPage, _ job: PageJob, best: inout BestReading) throws(Failure) {
+        guard Cascade(job.profile).seeksFadedText(in: best.reading) else { return }
         let pass = RecognitionPass(variables: "thresholding_method=1\n")
-        try tryPass(page, shrunk(pass, page, context), context, margin: Rules.margin, best: &best)
+        try tryPass(page, shrunk(pass, page, job), job, margin: Rules.margin, best: &best)
     }
 
     /// Reads a page whose lines are curved again with straight ones.
-    private func tryDewarped(_ page: borrowing DecodedPage, _ context: PageContext, best: inout BestReading)
-        throws(Failure)
-    {
+    private func tryDewarped(_ page: borrowing DecodedPage, _ job: PageJob, best: inout BestReading) throws(Failure) {
         guard let survey = try best.pass.survey?.dewarped(width: page.width) else { return }
-        try withEngine(context) { engine throws(Failure) in
-            guard Rules.tableModes.contains(engine.mode(of: context.profile)), survey.proposesTables else { return }
-            try engine.readTables(survey, of: page, context)
+        try withEngine(job) { engine throws(Failure) in
+            guard Rules.tableModes.contains(engine.mode(of: job.profile)), survey.proposesTables else { return }
+            try engine.readTables(survey, of: page, job)
         }
         var pass: RecognitionPass = best.pass
         (pass.survey, pass.usesTables) = (survey, survey.facts.table_count > 0)
         best.count += 1
-        let reading: PageReading = try read(page, pass, context)
+        let reading: PageReading = try read(page, pass, job)
         // Not `isBeaten`: curved cells share no baseline, so only the straight ones would count as separated.
         guard reading.page.score >= Rules.dewarpedMargin * max(best.reading.page.score, 0) else { return }
         (best.reading, best.pass, best.survey) = (reading, pass, survey)
@@ -280,63 +267,63 @@ extension Recogniser {
     /// Runs one more recognition pass, and stores its reading in `best` if it is better. Returns whether it was.
     @discardableResult
     private func tryPass(
-        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext, margin: Double = 1,
+        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ job: PageJob, margin: Double = 1,
         best: inout BestReading
     ) throws(Failure) -> Bool {
         best.count += 1
-        let reading = try read(page, pass, context)
+        let reading = try read(page, pass, job)
         guard best.isBeaten(by: reading, margin: margin) else { return false }
         (best.reading, best.pass) = (reading, pass)
         return true
     }
 
     private func read(
-        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext
+        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ job: PageJob
     ) throws(Failure) -> PageReading {
-        guard context.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
-        let enhances = context.profile.quality != .plain
+        guard job.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
+        let enhances = job.profile.quality != .plain
         var parameters = ocr_look()
         parameters.has_local_thresholds = pass.hasLocalThresholds
-        parameters.is_fraktur = enhances && context.repairsLigatures
+        parameters.is_fraktur = enhances && job.repairsLigatures
         parameters.certain_confidence = enhances ? Float(Rules.certain) : 0
         parameters.tables = pass.usesTables ? pass.survey?.handle : nil
         parameters.page = page.image
         let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
-        var profile: Profile = context.profile
+        var profile: Profile = job.profile
         profile.variables = pass.variables + profile.variables
-        return try withEngine(context) { engine throws(Failure) in
+        return try withEngine(job) { engine throws(Failure) in
             let image = source.flatMap { source in
                 pass.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
             }
             guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
             return try engine.read(
-                image, of: page, number: context.number, profile: profile, remaining: context.remaining,
+                image, of: page, number: job.number, profile: profile, remaining: job.remaining,
                 pass: parameters,
                 resolution: pass.resolution)
         }
     }
 
     /// Adds the lines that the best reading has missed, and rereads its low-confidence words if the cascade goes on.
-    private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
-        let rereads: Bool = Cascade(context.profile).rereads(
-            after: try? estimate(of: best.reading, isPlain: false, context))
-        let leavesWords: Bool = try readsHandwriting(context.profile)
+    private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ job: PageJob) throws(Failure) {
+        let rereads: Bool = Cascade(job.profile).rereads(after: try? estimate(of: best.reading, isPlain: false, job))
+        let leavesWords: Bool = try readsHandwriting(job.profile)
         let model: OpaquePointer? =
-            rereads && context.suitsLineModel && !leavesWords ? try lineModel().recogniser.handle : nil
-        try withEngine(context) { engine throws(Failure) in
+            rereads && job.suitsLineModel && !leavesWords ? try lineModel().recogniser.handle : nil
+        try withEngine(job) { engine throws(Failure) in
             let parameters = ocr_completion(
                 survey: best.survey.handle, line_model: model,
-                seeks_lines: Rules.pageModes.contains(engine.mode(of: context.profile)),
-                is_fraktur: context.repairsLigatures, keeps_accents: context.keepsAccents)
-            try engine.complete(best.reading, of: page, parameters, context)
+                seeks_lines: Rules.pageModes.contains(engine.mode(of: job.profile)),
+                is_fraktur: job.repairsLigatures, keeps_accents: job.keepsAccents)
+            try engine.complete(best.reading, of: page, parameters, job)
         }
     }
 
     /// A handle that was interrupted is not trusted again.
-    private func withEngine<Value>(_ context: PageContext, _ body: (Engine) throws(Failure) -> Value) throws(Failure)
+    func withEngine<Value>(_ job: PageJob, language: String? = nil, _ body: (Engine) throws(Failure) -> Value)
+        throws(Failure)
         -> Value
     {
-        let engine: Engine = try self.engine(for: context.language, in: context.directory)
+        let engine: Engine = try self.engine(for: language ?? job.language, in: job.directory)
         do {
             return try body(engine)
         } catch {
@@ -346,15 +333,13 @@ extension Recogniser {
     }
 
     /// Returns `pass` with a reduced scale if the job allows that and the letters are large, and otherwise unchanged.
-    private func shrunk(_ pass: RecognitionPass, _ page: borrowing DecodedPage, _ context: PageContext)
-        -> RecognitionPass
-    {
-        guard context.mayShrink, let image = page.image else { return pass }
+    private func shrunk(_ pass: RecognitionPass, _ page: borrowing DecodedPage, _ job: PageJob) -> RecognitionPass {
+        guard job.mayShrink, let image = page.image else { return pass }
         let letters = Int(ocr_image_letter_height(image))
         guard letters >= Rules.largeLetters else { return pass }
         var pass: RecognitionPass = pass
         pass.scale = Rules.reducedLetters / Float(letters)
-        pass.resolution = resolution(pass, letters, context.profile)
+        pass.resolution = resolution(pass, letters, job.profile)
         return pass
     }
 

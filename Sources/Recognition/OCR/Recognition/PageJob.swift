@@ -4,17 +4,31 @@
 import ClusterModel
 
 /// The settings for recognising one page: its number, language, model directory, profile, limits and deadline.
-struct PageContext {
+struct PageJob {
     /// In its file, from 1.
     let number: Int
-    /// Of the models, never automatic.
-    let language: String
-    let models: [NamedModel]
+    /// As the job names it, until `read(by:)`.
+    var language: String
     let directory: String
-    let profile: Profile
+    var profile: Profile
     let limits: RecognitionLimits
     /// Until when the page may be read.
     let deadline: ProcessorClock.Instant
+    /// The models among which its language is chosen; none if the job names it.
+    var candidates: [NamedModel] = []
+    /// The models that read it, after `read(by:)`.
+    var models: [NamedModel] = []
+    /// Whether a fallback engine may need the page as it was decoded.
+    var keepsPicture: Bool = false
+    /// Told each engine before it reads.
+    var used: (Engine) -> Void = { _ in }
+
+    /// The same with the language and the models of an engine.
+    func read(by engine: Engine) -> PageJob {
+        var job: PageJob = self
+        (job.language, job.models) = (engine.language, engine.namedModels)
+        return job
+    }
 
     var remaining: Duration { ProcessorClock.now.duration(to: deadline) }
     /// Whether one of the models takes `ch` for `<`.
