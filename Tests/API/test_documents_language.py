@@ -26,8 +26,3 @@ class LanguageTest(DocumentTest):
         self.assertEqual([row["language"] for row in rows], list(lists))
         for row, entries in zip(rows, lists.values(), strict=True):
             self.assertEqual([entry for entry in entries if entry.split()[0] not in row["text"]], [])
-
-    def test_lost_accents_outweigh_the_confidence_of_the_english_model(self) -> None:
-        names = ("Genève", "Rossinières", "Bâle", "Liège", "Keighley", "Smyth")
-        (row,) = self.rows(self.write("list.png", listing(names)), "--quality", "auto")
-        self.assertEqual([name for name in names[:4] if name not in row["text"]], [])

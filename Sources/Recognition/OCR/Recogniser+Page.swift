@@ -90,7 +90,7 @@ extension Recogniser {
             prepared.findings?.language = other
             let second: ScannedPage = try reading(&page, prepared)
             // Only the second reading fits a page that it has turned.
-            let isBetter: Bool = Self.errorRate(of: second, beside: first) < Self.errorRate(of: first, beside: second)
+            let isBetter: Bool = second.notes.estimate?.rate ?? 1 < first.notes.estimate?.rate ?? 1
             return isBetter || page.inFile.leftDegrees != degrees ? second : first
         } catch {
             guard error.code == .timeout, page.inFile.leftDegrees == degrees else { throw error }

@@ -57,17 +57,6 @@ extension Recogniser {
         return other.name
     }
 
-    /// The estimated word error rate of a reading, plus the share of the words in which one in another language is certain
-    /// of an accented letter that it lacks altogether. The estimate misses those, because accents are lost with confidence.
-    static func errorRate(of reading: ScannedPage, beside other: ScannedPage) -> Float {
-        let (letters, words): (Set<Character>, [Word]) = (Set(reading.page.text), other.page.words)
-        let lostCount: Int = words.count { word in
-            Double(word.confidence) / 100 >= RivalBounds.certainShare
-                && word.text.contains { ("À"..."ž").contains($0) && !letters.contains($0) }
-        }
-        return (reading.notes.estimate?.rate ?? 1) + Float(lostCount) / Float(max(words.count, 1))
-    }
-
     /// The language or the script that a page seems to be in, if the job detects languages and no model reads that one.
     func missingModel(for page: Page, _ prepared: PreparedPage, _ job: PageJob) -> String? {
         guard job.language == LanguageSpecification.automatic else { return nil }
