@@ -33,7 +33,7 @@ import Testing
                 incarnation: 0, status: index == dead ? .dead : .alive,
                 facts: MemberFacts(
                     name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 7_400), zone: "", version: "0.4.0"),
-                since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: index == 0)
+                since: .origin, isSelf: index == 0)
         }
     }
 

@@ -46,8 +46,7 @@ import Testing
                 serviceState: verdict.isPassedOver ? .failing : .serving)
             facts.health = verdict.health
             return MemberView(
-                identity: MemberIdentity(id: ids[index], boot: Boot(1), session: 1), incarnation: 0, status: .alive,
-                facts: facts, since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: false)
+                identity: MemberIdentity(id: ids[index], boot: Boot(1), session: 1), facts: facts, since: .origin)
         }
     }
 

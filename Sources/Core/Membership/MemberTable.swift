@@ -5,33 +5,8 @@
 
 internal import ClusterModel
 
-/// What a node knows about one member.
-struct Member: Hashable, Sendable {
-    var identity: MemberIdentity
-    var incarnation: UInt32
-    var status: MemberStatus
-    var facts: MemberFacts
-    /// When the status began; for the dead and those that left reckoned back by what others said.
-    var since: Instant
-    /// Set exactly when the status is suspect.
-    var suspicion: Suspicion?
-    /// Who said so; set for suspect and dead.
-    var accuser: NodeID?
-    var load: LoadRecord?
-    var loadReceived: Instant?
-    /// Consecutive probes that only TCP answered.
-    var streamAnswers = 0
-    var hasDatagrams = true
-    /// It has answered a ping since it came: it knows this node, whose pings carry the facts until then.
-    var isIntroduced = false
-
-    var id: NodeID { identity.id }
-
-    var rank: MemberRank { MemberRank(boot: identity.boot, incarnation: incarnation, status: status) }
-}
-
 struct MemberTable: Sendable {
-    private(set) var entries: [Member] = []
+    private(set) var entries: [MemberView] = []
     private var positions: [NodeID: Int] = [:]
     /// Members with a suspicion, in the order in which they were suspected.
     private(set) var suspects: [NodeID] = []
@@ -41,13 +16,13 @@ struct MemberTable: Sendable {
 
     var count: Int { entries.count }
 
-    subscript(id: NodeID) -> Member? { positions[id].map { entries[$0] } }
+    subscript(id: NodeID) -> MemberView? { positions[id].map { entries[$0] } }
 
     /// Whether a load of that member is known; does not copy the entry.
     func hasLoad(of id: NodeID) -> Bool { positions[id].map { entries[$0].load != nil } ?? false }
 
     /// Adds a member that is not there yet.
-    mutating func insert(_ member: Member) {
+    mutating func insert(_ member: MemberView) {
         precondition(positions[member.id] == nil, "a member is inserted twice")
         positions[member.id] = entries.count
         entries.append(member)
@@ -56,7 +31,8 @@ struct MemberTable: Sendable {
     }
 
     /// Changes a member that is there, and keeps the counts and the list of suspects in step.
-    mutating func update<Result>(_ id: NodeID, _ change: (inout Member) -> Result) -> Result? {
+    @discardableResult
+    mutating func update<Result>(_ id: NodeID, _ change: (inout MemberView) -> Result) -> Result? {
         guard let position = positions[id] else { return nil }
         let before = (entries[position].status, entries[position].suspicion != nil)
         let result = change(&entries[position])
@@ -69,6 +45,11 @@ struct MemberTable: Sendable {
             if after.1 { suspects.append(id) } else { suspects.removeAll { $0 == id } }
         }
         return result
+    }
+
+    /// Makes the next probe of every member carry this node's facts again.
+    mutating func forgetIntroductions() {
+        for position in entries.indices { entries[position].isIntroduced = false }
     }
 
     /// Forgets a member; the last entry takes its place.

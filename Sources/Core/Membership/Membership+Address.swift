@@ -5,18 +5,16 @@ internal import ClusterModel
 
 extension Membership {
     /// Announces this node's new address.
-    mutating func changeAddress(to endpoint: Endpoint, at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func changeAddress(to endpoint: Endpoint) {
         let previous = own.facts.endpoint
         guard !isLeaving, endpoint != previous else { return }
-        _ = table.update(identity.id) { $0.facts.endpoint = endpoint }
-        announce(above: own.incarnation, at: now, into: &effects)
+        table.update(identity.id) { $0.facts.endpoint = endpoint }
+        announce(above: own.incarnation)
         // Gossip may miss a member, and that member cannot call this node: every probe carries the new address until it
         // is answered.
-        for member in table.entries where member.isIntroduced {
-            _ = table.update(member.id) { $0.isIntroduced = false }
-        }
+        table.forgetIntroductions()
         effects.append(.event(.moved(identity.id, from: previous)))
-        gossip(at: now, into: &effects)
+        gossip()
         // Seeds and members that did not answer may have been cut off only by the old address.
         seeds.failures = 0
         if seeds.nextTry != nil { seeds.nextTry = now }
@@ -26,7 +24,7 @@ extension Membership {
     /// Called after an update about another member was merged.
     ///
     /// - Parameter before: its entry before the update.
-    mutating func noticeMove(of before: Member, into effects: inout [MembershipEffect]) {
+    mutating func noticeMove(of before: MemberView) {
         guard let after = table[before.id], after.identity == before.identity, after.status.isPresent,
             after.facts.endpoint != before.facts.endpoint
         else { return }

@@ -26,25 +26,19 @@ extension Membership {
     /// Processes whose times of running differ by less are told apart by their session number.
     private static let uptimeTolerance = Duration.milliseconds(100)
 
-    func uptime(at now: Instant) -> Duration { now - startedAt }
+    private var uptime: Duration { now - startedAt }
 
     /// Handles an update that attributes this node's id to another process. Challenges that process if it is reported
     /// alive or suspect, and otherwise takes a boot above its boot.
-    mutating func challengeIdentity(
-        _ update: MemberUpdate, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
-        guard update.status.isPresent else {
-            return raiseBoot(above: update.identity.boot, at: now, into: &effects)
-        }
+    mutating func challengeIdentity(_ update: MemberUpdate) {
+        guard update.status.isPresent else { return raiseBoot(above: update.identity.boot) }
         guard let endpoint = update.facts?.endpoint else { return }
-        challengeIdentity(of: update.identity, at: endpoint, at: now, into: &effects)
+        challengeIdentity(of: update.identity, at: endpoint)
     }
 
     /// Starts to send claims to the process `other` at `endpoint`, unless it is already being challenged or the limit
     /// is reached.
-    private mutating func challengeIdentity(
-        of other: MemberIdentity, at endpoint: Endpoint, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    private mutating func challengeIdentity(of other: MemberIdentity, at endpoint: Endpoint) {
         if let position = challenges.firstIndex(where: { $0.endpoint == endpoint && $0.session == other.session }) {
             challenges[position].boot = max(challenges[position].boot, other.boot)
             return
@@ -54,22 +48,22 @@ extension Membership {
             IdentityChallenge(
                 endpoint: endpoint, session: other.session, boot: other.boot, triesLeft: Self.claimTries, nextTry: now))
         effects.append(.event(.identityChallenged(endpoint)))
-        advanceChallenges(at: now, into: &effects)
+        advanceChallenges()
     }
 
     /// Sends the claims that are due. When a challenge ends unanswered, takes a boot above that of the challenged
     /// process.
-    mutating func advanceChallenges(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func advanceChallenges() {
         for position in challenges.indices
         where now >= challenges[position].nextTry && challenges[position].triesLeft > 0 {
             challenges[position].triesLeft -= 1
             challenges[position].nextTry = now + configuration.probeTimeout
-            effects.append(.send(claim(to: challenges[position].session, at: now), to: challenges[position].endpoint))
+            effects.append(.send(claim(to: challenges[position].session), to: challenges[position].endpoint))
         }
         // The last claim had its time too.
         for challenge in challenges where challenge.triesLeft == 0 && now >= challenge.nextTry {
             challenges.removeAll { $0 == challenge }
-            raiseBoot(above: challenge.boot, at: now, into: &effects)
+            raiseBoot(above: challenge.boot)
         }
     }
 
@@ -79,26 +73,21 @@ extension Membership {
         guard let member = table[sender.id], member.status.isPresent, member.identity.boot >= sender.boot,
             member.identity.session != sender.session
         else { return [] }
-        return [
-            MemberUpdate(
-                identity: member.identity, incarnation: member.incarnation, status: .alive, facts: member.facts)
-        ]
+        return [member.update(.alive)]
     }
 
-    private func claim(to session: UInt64, at now: Instant) -> GossipPacket {
-        let uptime = max(0, uptime(at: now).nanoseconds / 1_000_000)
-        return GossipPacket(sender: identity, kind: .claim(uptimeMilliseconds: UInt64(uptime), session: session))
+    private func claim(to session: UInt64) -> GossipPacket {
+        let milliseconds = UInt64(max(0, uptime.nanoseconds / 1_000_000))
+        return GossipPacket(sender: identity, kind: .claim(uptimeMilliseconds: milliseconds, session: session))
     }
 
     /// A packet whose sender has this node's id.
-    mutating func takeFromNamesake(
-        _ packet: GossipPacket, from source: Endpoint?, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func takeFromNamesake(_ packet: GossipPacket, from source: Endpoint?) {
         // An own packet that came back, or one that an earlier boot of this node had sent.
         guard packet.sender.session != identity.session, let source else { return }
         guard case .claim(let milliseconds, let session) = packet.kind else {
             if packet.sender.boot >= identity.boot {
-                challengeIdentity(of: packet.sender, at: source, at: now, into: &effects)
+                challengeIdentity(of: packet.sender, at: source)
             }
             return
         }
@@ -106,7 +95,7 @@ extension Membership {
         guard session == identity.session else { return }
         claimsHeard += 1
         let theirs = Duration.milliseconds(Int64(clamping: milliseconds))
-        let difference = uptime(at: now) - theirs
+        let difference = uptime - theirs
         let isClose = difference < Self.uptimeTolerance && difference > .zero - Self.uptimeTolerance
         // Times on the way can make each of two that began together take itself for the older one: they do not go on
         // claiming for ever.
@@ -115,19 +104,19 @@ extension Membership {
             ? identity.session > packet.sender.session : difference < .zero
         if isNewer {
             // The other one must know of this boot, to take one above it.
-            effects.append(.send(claim(to: packet.sender.session, at: now), to: source))
+            effects.append(.send(claim(to: packet.sender.session), to: source))
             effects.append(
                 .refuseToRun(DuplicateIdentity(id: identity.id, otherEndpoint: source, otherUptime: theirs)))
             hasEnded = true
             return
         }
         challenges.removeAll { $0.session == packet.sender.session }
-        effects.append(.send(claim(to: packet.sender.session, at: now), to: source))
-        raiseBoot(above: packet.sender.boot, at: now, into: &effects)
+        effects.append(.send(claim(to: packet.sender.session), to: source))
+        raiseBoot(above: packet.sender.boot)
     }
 
     /// Takes the boot after `boot` and tells everybody.
-    mutating func raiseBoot(above boot: Boot, at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func raiseBoot(above boot: Boot) {
         guard boot >= identity.boot else { return }
         let (next, overflow) = boot.rawValue.addingReportingOverflow(1)
         guard !overflow else { return }
@@ -135,11 +124,9 @@ extension Membership {
         identity = MemberIdentity(id: identity.id, boot: Boot(next), session: identity.session)
         update.identity = identity
         update.incarnation = 0
-        set(identity.id, update, at: now) { _ in }
+        set(identity.id, update)
         updates.insert(update, about: identity.id)
-        for member in table.entries where member.isIntroduced {
-            _ = table.update(member.id) { $0.isIntroduced = false }
-        }
+        table.forgetIntroductions()
         effects.append(.raiseBoot(identity.boot))
     }
 }

@@ -71,21 +71,19 @@ extension Membership {
 
     // MARK: Seeds coming in
 
-    mutating func join(_ endpoints: [Endpoint], at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func join(_ endpoints: [Endpoint]) {
         // Those named last come first: an earlier one that answers would end the search before they are asked.
         let named = endpoints.filter { $0 != own.facts.endpoint }.map { SeedContact($0) }
         seeds.replace(.named, with: named + seeds.contacts(of: .named))
-        beginSearch(at: now, into: &effects)
+        beginSearch()
     }
 
-    mutating func rejoin(_ members: [RememberedMember], at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func rejoin(_ members: [RememberedMember]) {
         seeds.replace(.remembered, with: members.map { SeedContact($0.endpoint, member: $0.id) }.filter { isOther($0) })
-        beginSearch(at: now, into: &effects)
+        beginSearch()
     }
 
-    mutating func discover(
-        _ found: [SeedContact], source: Int, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func discover(_ found: [SeedContact], source: Int) {
         let origin = Seed.Origin.discovered(source: source)
         let before = Set(seeds.contacts(of: origin))
         let usable = found.filter { isOther($0) && !seeds.aliases.contains($0.endpoint) }
@@ -93,11 +91,9 @@ extension Membership {
         seeds.replace(origin, with: new + usable)
         if seeds.all.isEmpty { isJoined = true }
         if isJoined, table.presentCount > 1 {
-            for contact in strangers(among: new + usable).prefix(Self.concurrentSeeds) {
-                check(contact, at: now, into: &effects)
-            }
+            for contact in strangers(among: new + usable).prefix(Self.concurrentSeeds) { check(contact) }
         } else if !new.isEmpty {
-            beginSearch(at: now, into: &effects)
+            beginSearch()
         }
     }
 
@@ -107,14 +103,14 @@ extension Membership {
 
     // MARK: Searching
 
-    private mutating func beginSearch(at now: Instant, into effects: inout [MembershipEffect]) {
+    private mutating func beginSearch() {
         guard !seeds.all.isEmpty, !isLeaving else { return }
         isJoined = false
         seeds.failures = 0
-        trySeeds(at: now, into: &effects)
+        trySeeds()
     }
 
-    mutating func trySeeds(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func trySeeds() {
         seeds.nextTry = nil
         guard !isLeaving else { return }
         if isJoined, table.presentCount > 1 { return }
@@ -123,8 +119,7 @@ extension Membership {
         if seeds.failures > 0 { candidates.shuffle(using: &generator) }
         for contact in candidates.prefix(max(0, Self.concurrentSeeds - seeds.pending.count)) {
             seeds.pending.append(contact.endpoint)
-            beginExchange(
-                .join, with: contact.endpoint, member: contact.member, sendsMembers: true, at: now, into: &effects)
+            beginExchange(.join, with: contact)
         }
         if seeds.pending.isEmpty, !seeds.all.isEmpty { seeds.nextTry = now + backoff() }
     }
@@ -136,53 +131,49 @@ extension Membership {
         return ceiling.scaled(by: Double.random(in: 0.5...1, using: &generator))
     }
 
-    private mutating func planNextTry(at now: Instant) -> Duration {
+    private mutating func planNextTry() -> Duration {
         let wait = backoff()
         if seeds.nextTry == nil { seeds.nextTry = now + wait }
         return seeds.nextTry.map { $0 - now } ?? wait
     }
 
-    mutating func seedAnswered(_ endpoint: Endpoint, at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func seedAnswered(_ endpoint: Endpoint) {
         seeds.pending.removeAll { $0 == endpoint }
         seeds.failures = 0
         seeds.nextTry = nil
         guard !isJoined else { return }
         isJoined = true
         // First: whoever hears of the join lets go of the seeds.
-        remember(at: now, into: &effects)
+        remember()
         effects.append(.event(.joined(through: endpoint, members: table.presentCount)))
     }
 
-    mutating func seedFailed(
-        _ endpoint: Endpoint, why: String, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func seedFailed(_ endpoint: Endpoint, why: String) {
         seeds.pending.removeAll { $0 == endpoint }
         if isJoined, table.presentCount > 1 { return }
         seeds.failures += 1
-        let wait = planNextTry(at: now)
+        let wait = planNextTry()
         effects.append(.event(.joinFailed(endpoint, why: why, retryIn: wait)))
     }
 
-    mutating func seedRefused(
-        _ endpoint: Endpoint, _ refusal: ExchangeRefusal, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func seedRefused(_ endpoint: Endpoint, _ refusal: ExchangeRefusal) {
         seeds.pending.removeAll { $0 == endpoint }
         if case .yourself = refusal {
             // The list may be the same on all machines: this node's own address is in it.
             seeds.all.removeAll { $0.endpoint == endpoint }
             seeds.aliases = (seeds.aliases.filter { $0 != endpoint } + [endpoint]).suffix(Limits.seedCount)
-            if seeds.all.isEmpty { isJoined = true } else if !isJoined { _ = planNextTry(at: now) }
+            if seeds.all.isEmpty { isJoined = true } else if !isJoined { _ = planNextTry() }
             return
         }
         if isJoined, table.presentCount > 1 { return }
         seeds.failures += 1
-        let wait = planNextTry(at: now)
+        let wait = planNextTry()
         effects.append(.event(.joinRefused(endpoint, refusal, retryIn: wait)))
     }
 
     /// Schedules another attempt to contact the seeds if this node is alone, is not leaving, and has no attempt planned
     /// or under way.
-    mutating func searchForCluster(at now: Instant) {
+    mutating func searchForCluster() {
         guard table.presentCount == 1, !seeds.all.isEmpty, seeds.nextTry == nil, seeds.pending.isEmpty,
             !isLeaving
         else { return }
@@ -193,7 +184,7 @@ extension Membership {
     // MARK: Merging
 
     /// Asks a seed at which no live member is known. All nodes together ask each such seed about once a reconnect interval.
-    mutating func checkSeeds(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func checkSeeds() {
         guard isJoined, table.presentCount > 1 else { return }
         let candidates = strangers(among: seeds.all.filter { $0.origin != .remembered }.map(\.contact))
         guard !candidates.isEmpty else { return }
@@ -201,7 +192,7 @@ extension Membership {
         guard Double.random(in: 0..<1, using: &generator) < chance,
             let contact = candidates.randomElement(using: &generator)
         else { return }
-        check(contact, at: now, into: &effects)
+        check(contact)
     }
 
     /// The seeds that may belong to another cluster and are not being asked, each address once.
@@ -215,9 +206,8 @@ extension Membership {
         }
     }
 
-    private mutating func check(_ contact: SeedContact, at now: Instant, into effects: inout [MembershipEffect]) {
+    private mutating func check(_ contact: SeedContact) {
         guard !isLeaving else { return }
-        beginExchange(
-            .seedCheck, with: contact.endpoint, member: contact.member, sendsMembers: false, at: now, into: &effects)
+        beginExchange(.seedCheck, with: contact)
     }
 }

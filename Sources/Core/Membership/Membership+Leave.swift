@@ -36,7 +36,7 @@ extension Membership {
 
     /// Announces this node's departure as `.left`, or as `.dead` if it will come back. `.left` may still follow
     /// `.dead`.
-    mutating func leave(saying status: MemberStatus, at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func leave(saying status: MemberStatus) {
         guard leaveAnnouncement.map({ $0.status < status }) ?? true else { return }
         leaveAnnouncement = LeaveAnnouncement(status: status)
         seeds.nextTry = nil
@@ -44,43 +44,31 @@ extension Membership {
         var update = ownUpdate
         update.status = status
         update.accuser = status == .dead ? identity.id : nil
-        set(identity.id, update, at: now) { _ in }
-        guard table.presentCount > 0 else { return finishLeaving(into: &effects) }
+        set(identity.id, update)
+        guard table.presentCount > 0 else { return finishLeaving() }
         updates.insert(toTell(update), about: identity.id)
         leaveBy = now + configuration.leaveTimeout
-        gossip(at: now, into: &effects)
-        for partner in leaveRecipients(Self.leaveFanout) {
-            announceLeave(to: partner, at: now, into: &effects)
-        }
-    }
-
-    /// Up to `count` random other members that are alive or suspect, to be told of this node's departure.
-    private mutating func leaveRecipients(_ count: Int) -> [Member] {
-        let ownID = identity.id
-        return randomMembers(count) { $0.status.isPresent && $0.id != ownID }
+        gossip()
+        for partner in randomPeers(Self.leaveFanout) { announceLeave(to: partner) }
     }
 
     /// Starts a TCP exchange that tells `member` of this node's departure, and counts the attempt.
-    private mutating func announceLeave(to member: Member, at now: Instant, into effects: inout [MembershipEffect]) {
+    private mutating func announceLeave(to member: MemberView) {
         leaveAnnouncement?.tries += 1
-        beginExchange(
-            .leaveAnnouncement(leaveAnnouncement?.status ?? .left), with: member.facts.endpoint, member: member.id,
-            sendsMembers: false,
-            at: now, into: &effects)
+        beginExchange(.leaveAnnouncement(leaveAnnouncement?.status ?? .left), with: member.contact)
     }
 
     /// Records the end of one exchange of the leave announcement: tries another member if none has confirmed, and
     /// finishes leaving once the announcement is complete. Ignores an exchange that announced an earlier status.
-    mutating func endLeaveAnnouncement(
-        _ said: MemberStatus, isHeard: Bool, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    /// Only a state reply from the same cluster confirms the announcement.
+    mutating func endLeaveAnnouncement(_ said: MemberStatus, _ outcome: ExchangeOutcome) {
         guard let current = leaveAnnouncement, current.status == said else { return }
-        if isHeard {
+        if case .answered(.state(let state)) = outcome, state.mismatch(with: cluster) == nil {
             leaveAnnouncement?.isHeard = true
-        } else if !current.isHeard, current.tries < Self.leaveAttempts, let other = leaveRecipients(1).first {
-            announceLeave(to: other, at: now, into: &effects)
+        } else if !current.isHeard, current.tries < Self.leaveAttempts, let other = randomPeers(1).first {
+            announceLeave(to: other)
         }
-        if hasAnnouncedLeave { finishLeaving(into: &effects) }
+        if hasAnnouncedLeave { finishLeaving() }
     }
 
     /// Whether the leave announcement is complete: it has left the gossip queue, and a member has confirmed it or no
@@ -91,7 +79,7 @@ extension Membership {
             || !exchanges.values.contains { $0.purpose == .leaveAnnouncement(leaveAnnouncement.status) }
     }
 
-    mutating func finishLeaving(into effects: inout [MembershipEffect]) {
+    mutating func finishLeaving() {
         hasEnded = true
         effects.append(.left)
     }
@@ -99,15 +87,15 @@ extension Membership {
     // MARK: Forgetting and remembering
 
     /// Forgets those that have been dead or gone for long.
-    mutating func forget(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func forgetExpired() {
         nextForgetting = now + Self.forgettingInterval
         for member in table.entries where !member.status.isPresent && member.id != identity.id {
             guard now - member.since >= configuration.forgetAfter else { continue }
-            forget(member, into: &effects)
+            forget(member)
         }
     }
 
-    mutating func forget(_ member: Member, into effects: inout [MembershipEffect]) {
+    mutating func forget(_ member: MemberView) {
         viewDigest &-= Self.digest(of: member.id, member.rank)
         table.remove(member.id)
         updates.remove(about: member.id)
@@ -117,7 +105,7 @@ extension Membership {
     }
 
     /// Gives out the members to keep when they have changed, but not at every change.
-    mutating func remember(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func remember() {
         if remembered.isStale, remembered.due == nil {
             // At once after a quiet time: a node that is killed soon after it joined must find its way back.
             remembered.due = remembered.lastWrite.map { max(now, $0 + Self.rememberInterval) } ?? now
@@ -126,11 +114,8 @@ extension Membership {
         remembered.due = nil
         remembered.isStale = false
         // The present ones first: they are the likeliest to answer after a restart. Keys are sorted, not whole members.
-        var keys: [(rank: Int, id: NodeID)] = []
-        for member in table.entries where member.id != identity.id && member.status != .left {
-            keys.append((member.status.isPresent ? 0 : 1, member.id))
-        }
-        keys.sort { $0 < $1 }
+        let keys = table.entries.lazy.filter { !$0.isSelf && $0.status != .left }
+            .map { (rank: $0.status.isPresent ? 0 : 1, id: $0.id) }.sorted(by: <)
         let list = keys.prefix(Self.rememberedCount).compactMap { key in
             table[key.id].map { RememberedMember(id: $0.id, name: $0.facts.name, endpoint: $0.facts.endpoint) }
         }
@@ -149,7 +134,7 @@ extension Membership {
     private static let refreshPartners = 3
 
     /// Compares the time with that at which this core wanted to run: what was missed counts for nobody.
-    mutating func noticeMissedTime(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func noticeMissedTime() {
         guard let wanted = askedFor, now > wanted else { return }
         let missed = now - max(wanted, lastRun)
         guard missed > Self.latenessTolerance else { return }
@@ -159,26 +144,21 @@ extension Membership {
             // Like the suspicion that it is evidence for, below.
             probes[position].startedAt = probes[position].startedAt + missed
         }
-        for id in table.suspects { _ = table.update(id) { $0.suspicion?.shift(by: missed) } }
+        for id in table.suspects { table.update(id) { $0.suspicion?.shift(by: missed) } }
         if missed >= configuration.probeTimeout { health.worsen() }
         guard missed >= configuration.pauseGuard else { return }
         effects.append(.event(.paused(missed)))
         probes = []
-        let ownID = identity.id
-        let partners = randomMembers(Self.refreshPartners) { $0.status.isPresent && $0.id != ownID }
+        let partners = randomPeers(Self.refreshPartners)
         guard !partners.isEmpty else { return }
         refreshUntil = now + Self.refreshTimeout
-        for id in table.suspects { _ = table.update(id) { $0.suspicion?.restart(at: now) } }
-        for partner in partners {
-            beginExchange(
-                .refresh, with: partner.facts.endpoint, member: partner.id, sendsMembers: false, at: now,
-                into: &effects)
-        }
+        for id in table.suspects { table.update(id) { $0.suspicion?.restart(at: now) } }
+        for partner in partners { beginExchange(.refresh, with: partner.contact) }
     }
 
-    mutating func refreshed(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func refreshed() {
         refreshUntil = nil
-        for id in table.suspects { _ = table.update(id) { $0.suspicion?.restart(at: now) } }
+        for id in table.suspects { table.update(id) { $0.suspicion?.restart(at: now) } }
         effects.append(.event(.refreshed))
     }
 }

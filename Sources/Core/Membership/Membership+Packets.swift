@@ -11,11 +11,9 @@ extension Membership {
     /// Takes a packet in. Returns the answer that goes back on the way it came.
     ///
     /// - Parameter source: where the datagram came from; nil for a packet over TCP.
-    mutating func take(
-        _ packet: GossipPacket, from source: Endpoint?, at now: Instant, into effects: inout [MembershipEffect]
-    ) -> GossipPacket? {
+    mutating func take(_ packet: GossipPacket, from source: Endpoint?) -> GossipPacket? {
         guard packet.sender.id != identity.id else {
-            takeFromNamesake(packet, from: source, at: now, into: &effects)
+            takeFromNamesake(packet, from: source)
             return nil
         }
         guard packet.updates.count <= Limits.packetUpdateCount, packet.loads.count <= Limits.packetLoadCount else {
@@ -26,20 +24,20 @@ extension Membership {
             counters.misdirected += 1
             return nil
         }
-        for update in packet.updates { merge(update, isFullState: false, at: now, into: &effects) }
-        for load in packet.loads { note(load, at: now) }
+        for update in packet.updates { merge(update, isFullState: false) }
+        for load in packet.loads { note(load) }
         let corrections = corrections(of: packet)
         switch packet.kind {
         case .ping(let sequence, _):
             return self.packet(
-                .ack(sequence: sequence), to: table[packet.sender.id],
-                saying: namesake(of: packet.sender) + corrections, at: now)
+                .ack(sequence: sequence), to: table[packet.sender.id], saying: namesake(of: packet.sender) + corrections
+            )
         case .ack(let sequence):
             // An ack over TCP says nothing about datagrams: `finishStreamProbe` deals with it.
-            if source != nil { acknowledged(sequence, by: packet.sender, at: now, into: &effects) }
+            if source != nil { acknowledged(sequence, by: packet.sender) }
         case .nack(let sequence): noteNack(sequence)
         case .pingRequest(let sequence, let target, let endpoint):
-            if let source { relay(sequence, target, endpoint, for: source, at: now, into: &effects) }
+            if let source { relay(sequence, target, endpoint, for: source) }
         case .gossip, .claim: break
         }
         if let source, !corrections.isEmpty {
@@ -82,8 +80,7 @@ extension Membership {
             guard let member = table[update.identity.id], member.status == .alive, member.rank > update.rank else {
                 continue
             }
-            let correction = MemberUpdate(
-                identity: member.identity, incarnation: member.incarnation, status: .alive, facts: member.facts)
+            let correction = member.update(.alive)
             guard corrections.reduce(correction.byteCount, { $0 + $1.byteCount }) <= Self.correctionByteCount else {
                 break
             }
@@ -112,25 +109,19 @@ extension Membership {
     /// A packet for a member, or for somebody of whom only the address is known, as full as is useful.
     ///
     /// - Parameter first: updates that have to be in it.
-    mutating func packet(
-        _ kind: GossipPacket.Kind, to member: Member?, saying first: [MemberUpdate] = [], at now: Instant
-    ) -> GossipPacket {
+    mutating func packet(_ kind: GossipPacket.Kind, to member: MemberView?, saying first: [MemberUpdate] = [])
+        -> GossipPacket
+    {
         var packet = GossipPacket(sender: identity, kind: kind, updates: first)
         var room = GossipPacket.payloadByteCount - packet.byteCount
-        if let own = ownLoad(at: now) {
+        if let own = ownLoad() {
             packet.loads.append(own)
             room -= own.byteCount
         }
-        takeLoads(Self.reservedLoads, excluding: member?.id, into: &packet, &room, at: now)
+        takeLoads(Self.reservedLoads, excluding: member?.id, into: &packet, &room)
         // The buddy system (Lifeguard §IV-C): a suspect hears of its suspicion from everyone who talks to it.
-        if let member, member.status == .suspect, let accuser = member.accuser {
-            let update = MemberUpdate(
-                identity: member.identity, incarnation: member.incarnation, status: .suspect, accuser: accuser)
-            packet.updates.append(update)
-            room -= update.byteCount
-        } else if let member, member.status == .dead, let accuser = member.accuser {
-            let update = MemberUpdate(
-                identity: member.identity, incarnation: member.incarnation, status: .dead, accuser: accuser)
+        if let member, member.status == .suspect || member.status == .dead, let accuser = member.accuser {
+            let update = member.update(member.status, by: accuser)
             packet.updates.append(update)
             room -= update.byteCount
         }
@@ -151,12 +142,12 @@ extension Membership {
             room -= update.byteCount
             return true
         }
-        takeLoads(Self.packetLoads - Self.reservedLoads, excluding: member?.id, into: &packet, &room, at: now)
+        takeLoads(Self.packetLoads - Self.reservedLoads, excluding: member?.id, into: &packet, &room)
         return packet
     }
 
     private mutating func takeLoads(
-        _ count: Int, excluding excluded: NodeID?, into packet: inout GossipPacket, _ room: inout Int, at now: Instant
+        _ count: Int, excluding excluded: NodeID?, into packet: inout GossipPacket, _ room: inout Int
     ) {
         // Assume that each record has the maximum size: a few spare bytes are not worth a second pass.
         var free = room
@@ -170,7 +161,7 @@ extension Membership {
             return true
         }
         for id in ids {
-            guard let record = loadToSend(of: id, at: now) else { continue }
+            guard let record = loadToSend(of: id) else { continue }
             packet.loads.append(record)
             room -= record.byteCount
         }
@@ -178,27 +169,31 @@ extension Membership {
 
     /// A round of gossip: while there is something to tell, a few random members are told, the lately dead included (they
     /// may be alive and must hear what is said of them).
-    mutating func gossip(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func gossip() {
         nextGossip = nil
         guard !updates.isEmpty else { return }
         nextGossip = now + configuration.gossipInterval * gossipStretch
-        let ownID = identity.id
         let interval = configuration.exchangeInterval
-        let targets = randomMembers(configuration.gossipFanout) { member in
-            guard member.id != ownID, member.hasDatagrams else { return false }
+        let targets = randomMembers(configuration.gossipFanout) { [now] member in
+            guard !member.isSelf, member.hasDatagrams else { return false }
             return member.status.isPresent || (member.status == .dead && now - member.since < interval)
         }
         // Nobody is there to be told: what there is keeps.
         if targets.isEmpty { nextGossip = now + configuration.probeInterval }
         for target in targets {
-            effects.append(.send(packet(.gossip, to: target, at: now), to: target.facts.endpoint))
+            effects.append(.send(packet(.gossip, to: target), to: target.facts.endpoint))
             if updates.isEmpty { break }
         }
     }
 
+    /// Up to `count` other members that are alive or suspect, at random.
+    mutating func randomPeers(_ count: Int) -> [MemberView] {
+        randomMembers(count) { $0.status.isPresent && !$0.isSelf }
+    }
+
     /// Up to `count` different members that satisfy a condition, at random.
-    mutating func randomMembers(_ count: Int, where condition: (Member) -> Bool) -> [Member] {
-        var chosen: [Member] = []
+    mutating func randomMembers(_ count: Int, where condition: (MemberView) -> Bool) -> [MemberView] {
+        var chosen: [MemberView] = []
         let entries = table.entries
         guard !entries.isEmpty, count > 0 else { return [] }
         // In a large cluster, a few random picks usually suffice. Otherwise all members are scanned.
@@ -211,7 +206,8 @@ extension Membership {
         if chosen.count == count { return chosen }
         var rest = entries.filter { member in condition(member) && !chosen.contains { $0.id == member.id } }
         while chosen.count < count, !rest.isEmpty {
-            chosen.append(rest.swapRemove(at: Int.random(in: 0..<rest.count, using: &generator)))
+            rest.swapAt(Int.random(in: 0..<rest.count, using: &generator), rest.count - 1)
+            chosen.append(rest.removeLast())
         }
         return chosen
     }
@@ -219,11 +215,15 @@ extension Membership {
     // MARK: Loads
 
     /// Stores this node's current load as a new version of its load record.
-    mutating func noteOwnLoad(_ metrics: LoadMetrics, at now: Instant) {
+    mutating func noteOwnLoad(_ metrics: LoadMetrics) {
         let version = (own.load?.version ?? 0) &+ 1
-        _ = table.update(identity.id) { member in
-            member.load = LoadRecord(
-                node: identity.id, boot: identity.boot, version: version, ageMilliseconds: 0, metrics: metrics)
+        store(
+            LoadRecord(node: identity.id, boot: identity.boot, version: version, ageMilliseconds: 0, metrics: metrics))
+    }
+
+    private mutating func store(_ load: LoadRecord) {
+        table.update(load.node) { member in
+            member.load = load
             member.loadReceived = now
         }
     }
@@ -232,21 +232,17 @@ extension Membership {
     /// still current.
     private static let ownLoadLifetime = Duration.seconds(1)
 
-    private mutating func ownLoad(at now: Instant) -> LoadRecord? {
+    private mutating func ownLoad() -> LoadRecord? {
         guard var load = own.load, let made = own.loadReceived else { return nil }
         if now - made >= Self.ownLoadLifetime || load.boot != identity.boot {
             load.version &+= 1
             load.boot = identity.boot
-            let fresh = load
-            _ = table.update(identity.id) { member in
-                member.load = fresh
-                member.loadReceived = now
-            }
+            store(load)
         }
         return load
     }
 
-    func loadToSend(of id: NodeID, at now: Instant) -> LoadRecord? {
+    func loadToSend(of id: NodeID) -> LoadRecord? {
         guard var load = table[id]?.load, let received = table[id]?.loadReceived else { return nil }
         let age = Int64(load.ageMilliseconds) + (now - received).nanoseconds / 1_000_000
         load.ageMilliseconds = UInt32(clamping: age)
@@ -254,28 +250,17 @@ extension Membership {
     }
 
     /// Takes a load that another node sent: the newest of each member is kept.
-    mutating func note(_ record: LoadRecord, at now: Instant) {
+    mutating func note(_ record: LoadRecord) {
         guard record.node != identity.id, let member = table[record.node], record.boot == member.identity.boot else {
             return
         }
         guard member.load.map({ record.isNewer(than: $0) }) ?? true else { return }
         if member.load?.metrics.hasWork != false || record.metrics.hasWork { loadUpdateCount += 1 }
-        _ = table.update(record.node) { member in
-            member.load = record
-            member.loadReceived = now
-        }
+        store(record)
         if member.status.isPresent { loads.insert(record.node, about: record.node) }
     }
 }
 
 extension LoadMetrics {
     fileprivate var hasWork: Bool { busy > 0 || backlog > 0 }
-}
-
-extension Array {
-    /// Removes an element; the last one takes its place.
-    fileprivate mutating func swapRemove(at position: Int) -> Element {
-        swapAt(position, count - 1)
-        return removeLast()
-    }
 }

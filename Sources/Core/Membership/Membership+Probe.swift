@@ -56,7 +56,7 @@ struct Relay: Hashable, Sendable {
 extension Membership {
     // MARK: Beginning
 
-    mutating func beginRound(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func beginRound() {
         let interval = configuration.probeInterval * probeMultiplier
         nextProbe = now + interval
         // Bounded by the size of the table: the probe order holds only members that are alive or suspect.
@@ -64,14 +64,12 @@ extension Membership {
             guard let id = order.next(using: &generator) else { return }
             guard let member = table[id], member.status.isPresent else { continue }
             if probes.contains(where: { $0.target == id }) { continue }
-            beginProbe(of: member, .round, at: now, into: &effects)
+            beginProbe(of: member, .round)
             return
         }
     }
 
-    mutating func beginProbe(
-        of member: Member, _ purpose: Probe.Purpose, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func beginProbe(of member: MemberView, _ purpose: Probe.Purpose) {
         guard probes.count < Limits.probeCount else { return }
         counters.probes += 1
         let multiplier = probeMultiplier
@@ -83,21 +81,18 @@ extension Membership {
                 endsAt: now + configuration.probeInterval * multiplier))
         // Gossip goes to random members and may have missed this one, so the probe carries this node's own update.
         let packet = packet(
-            .ping(sequence: sequence, target: member.id), to: member, saying: member.isIntroduced ? [] : [ownUpdate],
-            at: now)
+            .ping(sequence: sequence, target: member.id), to: member, saying: member.isIntroduced ? [] : [ownUpdate])
         effects.append(.send(packet, to: member.facts.endpoint))
         // A suspect is asked over TCP at once, so that a connection that has to be tried again still gets through.
         if purpose == .suspicion {
             let position = probes.count - 1
-            probes[position].stream = probeOverStream(probes[position], member, at: now, into: &effects)
+            probes[position].stream = probeOverStream(probes[position], member)
         }
     }
 
-    private mutating func probeOverStream(
-        _ probe: Probe, _ target: Member, at now: Instant, into effects: inout [MembershipEffect]
-    ) -> StreamID {
+    private mutating func probeOverStream(_ probe: Probe, _ target: MemberView) -> StreamID {
         let stream = takeStream()
-        let ping = packet(.ping(sequence: probe.sequence, target: target.id), to: target, at: now)
+        let ping = packet(.ping(sequence: probe.sequence, target: target.id), to: target)
         effects.append(
             .probeOverStream(
                 stream, ping, to: target.facts.endpoint, member: target.id, timeout: configuration.exchangeTimeout))
@@ -116,13 +111,13 @@ extension Membership {
 
     // MARK: Time
 
-    mutating func advanceProbes(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func advanceProbes() {
         var ended: [Probe] = []
         for position in probes.indices {
             if let time = probes[position].indirectAt, now >= time {
                 var probe = probes[position]
                 probe.indirectAt = nil
-                askOthers(&probe, at: now, into: &effects)
+                askOthers(&probe)
                 probes[position] = probe
             }
             if now >= probes[position].endsAt { ended.append(probes[position]) }
@@ -130,35 +125,34 @@ extension Membership {
         probes.removeAll { now >= $0.endsAt }
         for probe in ended {
             if probe.isAnswered {
-                probeSucceeded(probe, overStream: probe.isAnsweredByStream, at: now, into: &effects)
+                probeSucceeded(probe, overStream: probe.isAnsweredByStream)
             } else {
-                probeFailed(probe, at: now, into: &effects)
+                probeFailed(probe)
             }
         }
     }
 
     /// Asks k random members and, because a firewall may swallow datagrams, the target itself over TCP.
-    private mutating func askOthers(_ probe: inout Probe, at now: Instant, into effects: inout [MembershipEffect]) {
+    private mutating func askOthers(_ probe: inout Probe) {
         guard let target = table[probe.target], target.identity.boot == probe.boot else { return }
-        let ownID = identity.id
         let helpers = randomMembers(configuration.indirectProbes) { member in
-            member.status == .alive && member.id != probe.target && member.id != ownID && member.hasDatagrams
+            member.status == .alive && member.id != probe.target && !member.isSelf && member.hasDatagrams
         }
         for helper in helpers {
             let kind = GossipPacket.Kind.pingRequest(
                 sequence: probe.sequence, target: target.id, endpoint: target.facts.endpoint)
-            effects.append(.send(packet(kind, to: helper, at: now), to: helper.facts.endpoint))
+            effects.append(.send(packet(kind, to: helper), to: helper.facts.endpoint))
         }
         probe.asked = helpers.count
         // If only TCP works, a starved node finds that out once it suspects the member.
-        if probe.stream == nil, !isStarved { probe.stream = probeOverStream(probe, target, at: now, into: &effects) }
+        if probe.stream == nil, !isStarved { probe.stream = probeOverStream(probe, target) }
     }
 
-    mutating func advanceRelays(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func advanceRelays() {
         for position in relays.indices {
             guard let time = relays[position].nackAt, now >= time else { continue }
             relays[position].nackAt = nil
-            let nack = packet(.nack(sequence: relays[position].requesterSequence), to: nil, at: now)
+            let nack = packet(.nack(sequence: relays[position].requesterSequence), to: nil)
             effects.append(.send(nack, to: relays[position].requester))
         }
         relays.removeAll { now >= $0.endsAt }
@@ -167,10 +161,7 @@ extension Membership {
     // MARK: Answers
 
     /// A ping for another node. The nack comes early enough to be there before the requester's interval is over.
-    mutating func relay(
-        _ sequence: UInt32, _ target: NodeID, _ endpoint: Endpoint, for requester: Endpoint, at now: Instant,
-        into effects: inout [MembershipEffect]
-    ) {
+    mutating func relay(_ sequence: UInt32, _ target: NodeID, _ endpoint: Endpoint, for requester: Endpoint) {
         guard relays.count < Limits.relayCount else { return }
         let own = takeSequence()
         let timeout = configuration.probeInterval - configuration.probeTimeout
@@ -178,16 +169,14 @@ extension Membership {
             Relay(
                 sequence: own, requester: requester, requesterSequence: sequence, nackAt: now + timeout.scaled(by: 0.6),
                 endsAt: now + configuration.probeInterval * max(configuration.localHealthMaximum + 1, stretch)))
-        let packet = packet(.ping(sequence: own, target: target), to: table[target], at: now)
+        let packet = packet(.ping(sequence: own, target: target), to: table[target])
         effects.append(.send(packet, to: endpoint))
     }
 
-    mutating func acknowledged(
-        _ sequence: UInt32, by sender: MemberIdentity, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func acknowledged(_ sequence: UInt32, by sender: MemberIdentity) {
         if let position = relays.firstIndex(where: { $0.sequence == sequence }) {
             let relay = relays.remove(at: position)
-            let ack = packet(.ack(sequence: relay.requesterSequence), to: nil, at: now)
+            let ack = packet(.ack(sequence: relay.requesterSequence), to: nil)
             effects.append(.send(ack, to: relay.requester))
             return
         }
@@ -197,14 +186,12 @@ extension Membership {
             // A helper's word that the target answered it. TCP is still to tell whether only datagrams from here are
             // swallowed; otherwise helpers would hide a firewall for ever.
             probes[position].isAnsweredByHelper = true
-            if let member = table[target], member.identity.boot == probes[position].boot {
-                clearSuspicionTime(of: member.identity, at: now)
-            }
+            clearSuspicionTime(of: target, boot: probes[position].boot)
             return
         }
         let probe = probes.remove(at: position)
-        noteDatagrams(from: target, flow: true, into: &effects)
-        probeSucceeded(probe, overStream: false, at: now, into: &effects)
+        noteDatagrams(from: target, flow: true)
+        probeSucceeded(probe, overStream: false)
         if probe.indirectAt == nil { health.worsen(by: Self.lateAnswerPenalty) }
     }
 
@@ -218,44 +205,38 @@ extension Membership {
     }
 
     /// TCP has an answer, or none. It counts also when it comes late: the suspicion may still be there.
-    mutating func finishStreamProbe(
-        _ stream: StreamID, _ packet: GossipPacket?, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func finishStreamProbe(_ stream: StreamID, _ packet: GossipPacket?) {
         guard let packet else { return }
-        _ = take(packet, from: nil, at: now, into: &effects)
+        _ = take(packet, from: nil)
         guard case .ack = packet.kind else { return }
         if let position = probes.firstIndex(where: { $0.stream == stream && $0.target == packet.sender.id }) {
             probes[position].isAnsweredByStream = true
         }
-        clearSuspicionTime(of: packet.sender, at: now)
+        clearSuspicionTime(of: packet.sender.id, boot: packet.sender.boot)
     }
 
-    private mutating func probeSucceeded(
-        _ probe: Probe, overStream: Bool, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    private mutating func probeSucceeded(_ probe: Probe, overStream: Bool) {
         if probe.purpose == .round { health.improve() }
-        if overStream { noteDatagrams(from: probe.target, flow: false, into: &effects) }
-        guard let member = table[probe.target], member.identity.boot == probe.boot else { return }
-        clearSuspicionTime(of: member.identity, at: now)
+        if overStream { noteDatagrams(from: probe.target, flow: false) }
+        clearSuspicionTime(of: probe.target, boot: probe.boot)
     }
 
     /// The member answered this node just now: whatever is suspected of it has its full time to be refuted. It refutes
     /// itself, for all to hear; the pings that it answered told it of the suspicion.
-    private mutating func clearSuspicionTime(of identity: MemberIdentity, at now: Instant) {
-        _ = table.update(identity.id) { member in
-            if member.identity.boot == identity.boot { member.suspicion?.restart(at: now) }
+    private mutating func clearSuspicionTime(of id: NodeID, boot: Boot) {
+        table.update(id) { member in
+            if member.identity.boot == boot { member.suspicion?.restart(at: now) }
         }
     }
 
     /// Consecutive probes that TCP answered and no datagram of the member itself, before datagrams count as blocked.
     /// Under load about every second direct answer is late or lost: fewer would make alarms of that.
-    private static let streamAnswersUntilBlocked = 5
+    static let streamAnswersUntilBlocked = 5
 
-    private mutating func noteDatagrams(from id: NodeID, flow: Bool, into effects: inout [MembershipEffect]) {
+    private mutating func noteDatagrams(from id: NodeID, flow: Bool) {
         let change = table.update(id) { member -> MembershipEvent? in
             let before = member.hasDatagrams
             member.streamAnswers = flow ? 0 : min(Self.streamAnswersUntilBlocked, member.streamAnswers + 1)
-            member.hasDatagrams = member.streamAnswers < Self.streamAnswersUntilBlocked
             if flow { member.isIntroduced = true }
             if before == member.hasDatagrams { return nil }
             return before ? .datagramsBlocked(id) : .datagramsFlow(id)
@@ -263,24 +244,20 @@ extension Membership {
         if let event = change ?? nil { effects.append(.event(event)) }
     }
 
-    private mutating func probeFailed(_ probe: Probe, at now: Instant, into effects: inout [MembershipEffect]) {
+    private mutating func probeFailed(_ probe: Probe) {
         counters.probesFailed += 1
         // Lifeguard §IV-A: who was asked and said nothing at all points at this node; nacks point at the target.
-        if probe.asked > 0 {
-            if probe.nacks < probe.asked { health.worsen(by: probe.asked - probe.nacks) }
-        } else {
-            health.worsen()
-        }
+        health.worsen(by: probe.asked > 0 ? probe.asked - probe.nacks : 1)
         guard let member = table[probe.target], member.identity.boot == probe.boot, member.status.isPresent else {
             return
         }
         if member.status == .alive {
-            raiseSuspicion(of: member, at: now, into: &effects)
+            raiseSuspicion(of: member)
         } else {
-            confirmSuspicion(of: member, by: identity.id, at: now)
+            confirmSuspicion(of: member, by: identity.id)
         }
         // Only a probe that began under the suspicion is evidence for a conviction.
-        _ = table.update(member.id) { current in
+        table.update(member.id) { current in
             guard let suspicion = current.suspicion else { return }
             if probe.startedAt >= suspicion.start { current.suspicion?.noteOwnFailure(at: now) }
         }
@@ -288,7 +265,7 @@ extension Membership {
         if let current = table[member.id], current.status == .suspect,
             !probes.contains(where: { $0.target == current.id })
         {
-            beginProbe(of: current, .suspicion, at: now, into: &effects)
+            beginProbe(of: current, .suspicion)
         }
     }
 }

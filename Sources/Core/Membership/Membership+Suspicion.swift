@@ -14,31 +14,27 @@ extension Membership {
     private var evidenceLifetime: Duration { configuration.probeInterval * (3 * probeMultiplier) }
 
     /// This node's own probe of an alive member has failed.
-    mutating func raiseSuspicion(of member: Member, at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func raiseSuspicion(of member: MemberView) {
         guard table.suspects.count < Limits.suspicionCount else { return }
         counters.suspicionsRaised += 1
-        let update = MemberUpdate(
-            identity: member.identity, incarnation: member.incarnation, status: .suspect, accuser: identity.id)
-        suspect(member, update, by: identity.id, at: now, into: &effects)
+        suspect(member, member.update(.suspect, by: identity.id), by: identity.id)
     }
 
     /// Somebody says that a member is suspect.
-    mutating func heardSuspicion(
-        _ update: MemberUpdate, of member: Member, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
+    mutating func heardSuspicion(_ update: MemberUpdate, of member: MemberView) {
         guard let accuser = update.accuser, isCredible(accuser) else { return }
         if member.status == .suspect, member.incarnation == update.incarnation {
-            return confirmSuspicion(of: member, by: accuser, at: now)
+            return confirmSuspicion(of: member, by: accuser)
         }
         guard table.suspects.count < Limits.suspicionCount else { return }
-        suspect(member, update, by: accuser, at: now, into: &effects)
+        suspect(member, update, by: accuser)
         // About twice as many nodes probe the suspect as confirmations are wanted, at once and not when their round
         // comes to it: that finds a crash sooner, and a healthy member answers that much sooner too.
         let wanted = Double(2 * configuration.confirmations) / Double(max(1, possibleConfirmers))
         guard Double.random(in: 0..<1, using: &generator) < wanted, !isStarved,
             let suspected = table[member.id], !probes.contains(where: { $0.target == suspected.id })
         else { return }
-        beginProbe(of: suspected, .suspicion, at: now, into: &effects)
+        beginProbe(of: suspected, .suspicion)
     }
 
     /// Whether an accusation by that node is believed: a node that is itself suspect or dead here may be the one that
@@ -47,28 +43,23 @@ extension Membership {
         accuser == identity.id || table[accuser].map { $0.status == .alive } ?? true
     }
 
-    private mutating func suspect(
-        _ member: Member, _ heard: MemberUpdate, by accuser: NodeID, at now: Instant,
-        into effects: inout [MembershipEffect]
-    ) {
+    private mutating func suspect(_ member: MemberView, _ heard: MemberUpdate, by accuser: NodeID) {
         let suspicion = Suspicion(
             by: accuser, at: now, memberCount: table.presentCount, stretch: stretch, configuration)
         let update = MemberUpdate(
             identity: member.identity, incarnation: heard.incarnation, status: .suspect, accuser: accuser,
             facts: heard.facts)
-        set(member.id, update, at: now) { $0.suspicion = suspicion }
+        set(member.id, update) { $0.suspicion = suspicion }
         updates.insert(toTell(update), about: member.id)
         effects.append(.event(.suspected(member.id, by: accuser)))
     }
 
     /// One more node has found the same; the first few of them are passed on (Lifeguard §IV-B).
-    mutating func confirmSuspicion(of member: Member, by accuser: NodeID, at now: Instant) {
+    mutating func confirmSuspicion(of member: MemberView, by accuser: NodeID) {
         guard isCredible(accuser) else { return }
         let isNew = table.update(member.id) { $0.suspicion?.confirm(by: accuser) ?? false } ?? false
         guard isNew, let current = table[member.id] else { return }
-        let update = MemberUpdate(
-            identity: current.identity, incarnation: current.incarnation, status: .suspect, accuser: accuser)
-        updates.insert(toTell(update), about: member.id)
+        updates.insert(toTell(current.update(.suspect, by: accuser)), about: member.id)
     }
 
     /// When something is to be done about a suspicion; nil while the end of a probe is waited for.
@@ -89,7 +80,7 @@ extension Membership {
     }
 
     /// Ends the suspicions whose time is over: with a conviction where an own probe has failed lately, else by probing.
-    mutating func convict(at now: Instant, into effects: inout [MembershipEffect]) {
+    mutating func convict() {
         // After a pause, this node's view is too stale for a conviction until it has been refreshed.
         guard refreshUntil == nil, !table.suspects.isEmpty else { return }
         let lifetime = evidenceLifetime
@@ -99,31 +90,29 @@ extension Membership {
             else { continue }
             if let failure = suspicion.lastOwnFailure, now - failure <= lifetime {
                 counters.convictions += 1
-                let update = MemberUpdate(
-                    identity: member.identity, incarnation: member.incarnation, status: .dead, accuser: identity.id)
-                bury(member, update, at: now, into: &effects)
+                bury(member, member.update(.dead, by: identity.id))
             } else if let time = convictionTime(of: id), now >= time {
-                beginProbe(of: member, .suspicion, at: now, into: &effects)
+                beginProbe(of: member, .suspicion)
             }
         }
     }
 
     /// A member is dead or has left: by this node's own verdict, by another's word or by its own.
-    mutating func bury(
-        _ member: Member, _ update: MemberUpdate, at now: Instant, into effects: inout [MembershipEffect]
-    ) {
-        set(member.id, update, at: now) { $0.suspicion = nil }
+    mutating func bury(_ member: MemberView, _ update: MemberUpdate) {
+        set(member.id, update) { $0.suspicion = nil }
         order.remove(member.id)
         loads.remove(about: member.id)
         // One that has gone owes no answer, and this node is not the slow one for having none.
         probes.removeAll { $0.target == member.id }
         updates.insert(toTell(update), about: member.id)
         remembered.isStale = true
-        if update.status == .left {
-            effects.append(.event(.departed(member.id)))
-        } else {
-            effects.append(.event(.died(member.id, accuser: update.accuser ?? member.id)))
-        }
+        reportEnd(update)
+    }
+
+    /// Reports that a member has died or left.
+    mutating func reportEnd(_ update: MemberUpdate) {
+        let id = update.identity.id
+        effects.append(.event(update.status == .left ? .departed(id) : .died(id, accuser: update.accuser ?? id)))
     }
 
     /// An update that has been taken in, as it is told on: with facts only where they are needed (`MemberUpdate.facts`).
@@ -137,12 +126,10 @@ extension Membership {
     }
 
     /// Writes an update into the table and keeps the digest in step. The update must stand above the entry's rank.
-    mutating func set(
-        _ id: NodeID, _ update: MemberUpdate, at now: Instant, _ change: (inout Member) -> Void
-    ) {
+    mutating func set(_ id: NodeID, _ update: MemberUpdate, _ change: (inout MemberView) -> Void = { _ in }) {
         guard let before = table[id] else { return }
         viewDigest &-= Self.digest(of: id, before.rank)
-        _ = table.update(id) { member in
+        table.update(id) { member in
             if member.status != update.status || member.identity.boot != update.identity.boot {
                 member.since = now - .seconds(Int64(update.statusAgeSeconds))
             }

@@ -79,6 +79,9 @@ package struct Membership: Sendable {
     var nextReconnect: Instant
     var nextForgetting: Instant
     var leaveBy: Instant?
+    /// The time of the input that is being handled, and its effects so far.
+    private(set) var now: Instant
+    var effects: [MembershipEffect] = []
     /// When this core ran last, and when it had asked to run next: the difference to now is time that it missed.
     var lastRun: Instant
     var askedFor: Instant?
@@ -97,6 +100,7 @@ package struct Membership: Sendable {
         self.identity = identity
         startedAt = now
         lastRun = now
+        self.now = now
         generator = SeededGenerator(seed: seed)
         health = LocalHealth(maximum: configuration.localHealthMaximum)
         nextSequence = UInt32.random(in: 1...0xFFFF, using: &generator)
@@ -105,8 +109,7 @@ package struct Membership: Sendable {
         nextReconnect =
             now + configuration.reconnectInterval.scaled(by: Double.random(in: 0.5...1.5, using: &generator))
         nextForgetting = now + Self.forgettingInterval
-        table.insert(
-            Member(identity: identity, incarnation: 0, status: .alive, facts: facts, since: now, suspicion: nil))
+        table.insert(MemberView(identity: identity, facts: facts, since: now, isSelf: true))
         viewDigest &+= Self.digest(of: identity.id, own.rank)
         askedFor = nextDeadline
     }
@@ -117,34 +120,38 @@ package struct Membership: Sendable {
     package mutating func handle(
         _ input: MembershipInput, at now: Instant, into effects: inout [MembershipEffect]
     ) {
-        guard !hasEnded else { return refuse(input, into: &effects) }
-        noticeMissedTime(at: now, into: &effects)
+        self.now = now
+        if hasEnded { refuse(input) } else { take(input) }
+        effects += self.effects
+        self.effects.removeAll(keepingCapacity: true)
+    }
+
+    private mutating func take(_ input: MembershipInput) {
+        noticeMissedTime()
         switch input {
         case .timer:
             if let askedFor, now >= askedFor { starvation.note(lateness: now - askedFor) }
-            runDeadlines(at: now, into: &effects)
+            runDeadlines()
         case .datagram(let packet, let source):
-            if let answer = take(packet, from: source, at: now, into: &effects) {
-                effects.append(.send(answer, to: source))
-            }
-        case .join(let endpoints): join(endpoints, at: now, into: &effects)
-        case .rejoin(let members): rejoin(members, at: now, into: &effects)
-        case .discovered(let contacts, let source): discover(contacts, source: source, at: now, into: &effects)
-        case .load(let metrics): noteOwnLoad(metrics, at: now)
+            if let answer = take(packet, from: source) { effects.append(.send(answer, to: source)) }
+        case .join(let endpoints): join(endpoints)
+        case .rejoin(let members): rejoin(members)
+        case .discovered(let contacts, let source): discover(contacts, source: source)
+        case .load(let metrics): noteOwnLoad(metrics)
         case .exchangeRequested(let stream, let state):
-            let reply = answer(state, at: now, into: &effects)
-            remember(at: now, into: &effects)
+            let reply = answer(state)
+            remember()
             effects.append(.replyToExchange(stream, reply))
-        case .exchanged(let stream, let outcome): finishExchange(stream, outcome, at: now, into: &effects)
+        case .exchanged(let stream, let outcome): finishExchange(stream, outcome)
         case .probeRequested(let stream, let packet):
             // A ping is answered on the way it came; what else came with it was taken in.
-            effects.append(.replyToProbe(stream, take(packet, from: nil, at: now, into: &effects)))
-        case .probed(let stream, let packet): finishStreamProbe(stream, packet, at: now, into: &effects)
-        case .health(let health): changeHealth(to: health, at: now, into: &effects)
-        case .serviceState(let serviceState): changeServiceState(to: serviceState, at: now, into: &effects)
-        case .address(let endpoint): changeAddress(to: endpoint, at: now, into: &effects)
-        case .leave: leave(saying: .left, at: now, into: &effects)
-        case .leaveForRestart: leave(saying: .dead, at: now, into: &effects)
+            effects.append(.replyToProbe(stream, take(packet, from: nil)))
+        case .probed(let stream, let packet): finishStreamProbe(stream, packet)
+        case .health(let health): changeHealth(to: health)
+        case .serviceState(let serviceState): changeServiceState(to: serviceState)
+        case .address(let endpoint): changeAddress(to: endpoint)
+        case .leave: leave(saying: .left)
+        case .leaveForRestart: leave(saying: .dead)
         }
         if nextGossip == nil, !updates.isEmpty { nextGossip = now + configuration.gossipInterval * gossipStretch }
         lastRun = now
@@ -166,28 +173,28 @@ package struct Membership: Sendable {
         return earliest
     }
 
-    private mutating func runDeadlines(at now: Instant, into effects: inout [MembershipEffect]) {
-        if let end = refreshUntil, now >= end { refreshed(at: now, into: &effects) }
-        advanceRelays(at: now, into: &effects)
-        advanceProbes(at: now, into: &effects)
-        convict(at: now, into: &effects)
-        if now >= nextProbe { beginRound(at: now, into: &effects) }
-        if let due = nextGossip, now >= due { gossip(at: now, into: &effects) }
-        if now >= nextExchange { beginPeriodicExchange(at: now, into: &effects) }
+    private mutating func runDeadlines() {
+        if let end = refreshUntil, now >= end { refreshed() }
+        advanceRelays()
+        advanceProbes()
+        convict()
+        if now >= nextProbe { beginRound() }
+        if let due = nextGossip, now >= due { gossip() }
+        if now >= nextExchange { beginPeriodicExchange() }
         if now >= nextReconnect {
-            reconnect(at: now, into: &effects)
-            checkSeeds(at: now, into: &effects)
+            reconnect()
+            checkSeeds()
         }
-        if let due = seeds.nextTry, now >= due { trySeeds(at: now, into: &effects) }
-        advanceChallenges(at: now, into: &effects)
-        searchForCluster(at: now)
-        remember(at: now, into: &effects)
-        if now >= nextForgetting { forget(at: now, into: &effects) }
-        if let end = leaveBy, now >= end || hasAnnouncedLeave { finishLeaving(into: &effects) }
+        if let due = seeds.nextTry, now >= due { trySeeds() }
+        advanceChallenges()
+        searchForCluster()
+        remember()
+        if now >= nextForgetting { forgetExpired() }
+        if let end = leaveBy, now >= end || hasAnnouncedLeave { finishLeaving() }
     }
 
     /// After the end only those who wait for an answer get one.
-    private func refuse(_ input: MembershipInput, into effects: inout [MembershipEffect]) {
+    private mutating func refuse(_ input: MembershipInput) {
         switch input {
         case .exchangeRequested(let stream, _): effects.append(.replyToExchange(stream, .refused(.unavailable)))
         case .probeRequested(let stream, _): effects.append(.replyToProbe(stream, nil))
@@ -202,25 +209,15 @@ package struct Membership: Sendable {
     var isLeaving: Bool { leaveAnnouncement != nil }
 
     /// The node's own entry.
-    var own: Member {
+    var own: MemberView {
         guard let own = table[identity.id] else { preconditionFailure("the node is not in its own table") }
         return own
     }
 
     /// Every member that is remembered, this node included, by id.
-    package var members: [MemberView] {
-        table.entries.map { view($0) }.sorted { $0.identity.id < $1.identity.id }
-    }
+    package var members: [MemberView] { table.entries.sorted { $0.id < $1.id } }
 
-    package func view(of id: NodeID) -> MemberView? { table[id].map { view($0) } }
-
-    private func view(_ member: Member) -> MemberView {
-        MemberView(
-            identity: member.identity, incarnation: member.incarnation, status: member.status, facts: member.facts,
-            since: member.since, load: member.load, loadReceived: member.loadReceived,
-            hasDatagrams: member.hasDatagrams, isSelf: member.id == identity.id,
-            isStopped: member.status == .dead && member.accuser == member.id)
-    }
+    package func view(of id: NodeID) -> MemberView? { table[id] }
 
     /// Equal at two nodes exactly when (up to hash collisions) they have the same view of all members.
     package var digest: UInt64 { viewDigest }
@@ -250,10 +247,9 @@ package struct Membership: Sendable {
 
     /// SplitMix64 over id and rank.
     static func digest(of id: NodeID, _ rank: MemberRank) -> UInt64 {
-        var first = SeededGenerator(seed: id.bits.high ^ rank.boot.rawValue &* 0xD6E8_FEB8_6659_FD93)
         let state = UInt64(rank.incarnation) << 8 | UInt64(rank.status.rawValue)
-        var second = SeededGenerator(seed: first.next() ^ id.bits.low ^ state &* 0xA076_1D64_78BD_642F)
-        return second.next()
+        return InventoryHash.of(
+            id.bits.high ^ rank.boot.rawValue &* 0xD6E8_FEB8_6659_FD93, id.bits.low ^ state &* 0xA076_1D64_78BD_642F)
     }
 }
 

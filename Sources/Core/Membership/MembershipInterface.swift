@@ -157,31 +157,47 @@ package struct MemberView: Hashable, Sendable {
     package var incarnation: UInt32
     package var status: MemberStatus
     package var facts: MemberFacts
-    /// When the status last changed.
+    /// When the status began; for the dead and those that left reckoned back by what others said.
     package var since: Instant
+    package let isSelf: Bool
     /// Its load and when that was received; nil before the first.
     package var load: LoadRecord?
     package var loadReceived: Instant?
-    /// False when only TCP reaches it from here.
-    package var hasDatagrams: Bool
-    package var isSelf: Bool
-    /// It is dead by its own announcement: it was stopped on purpose and keeps its data.
-    package var isStopped: Bool
+    /// Set exactly when the status is suspect.
+    var suspicion: Suspicion?
+    /// Who said so; set for suspect and dead.
+    var accuser: NodeID?
+    /// Consecutive probes that only TCP answered.
+    var streamAnswers = 0
+    /// It has answered a ping since it came: it knows this node, whose pings carry the facts until then.
+    var isIntroduced = false
 
     package init(
-        identity: MemberIdentity, incarnation: UInt32, status: MemberStatus, facts: MemberFacts, since: Instant,
-        load: LoadRecord?, loadReceived: Instant?, hasDatagrams: Bool, isSelf: Bool, isStopped: Bool = false
+        identity: MemberIdentity, incarnation: UInt32 = 0, status: MemberStatus = .alive, facts: MemberFacts,
+        since: Instant, isSelf: Bool = false
     ) {
         self.identity = identity
         self.incarnation = incarnation
         self.status = status
         self.facts = facts
         self.since = since
-        self.load = load
-        self.loadReceived = loadReceived
-        self.hasDatagrams = hasDatagrams
         self.isSelf = isSelf
-        self.isStopped = isStopped
+    }
+
+    /// False when only TCP reaches it from here.
+    package var hasDatagrams: Bool { streamAnswers < Membership.streamAnswersUntilBlocked }
+    /// It is dead by its own announcement: it was stopped on purpose and keeps its data.
+    package var isStopped: Bool { status == .dead && accuser == id }
+
+    var id: NodeID { identity.id }
+    var contact: SeedContact { SeedContact(facts.endpoint, member: id) }
+    var rank: MemberRank { MemberRank(boot: identity.boot, incarnation: incarnation, status: status) }
+
+    /// A statement about its present incarnation. Only one that it is alive has its facts.
+    func update(_ status: MemberStatus, by accuser: NodeID? = nil) -> MemberUpdate {
+        MemberUpdate(
+            identity: identity, incarnation: incarnation, status: status, accuser: accuser,
+            facts: status == .alive ? facts : nil)
     }
 }
 
@@ -193,7 +209,6 @@ package struct MembershipCounters: Hashable, Sendable {
     package var suspicionsRefuted = 0
     package var convictions = 0
     package var exchanges = 0
-    package var exchangesFailed = 0
     /// Inputs whose fields did not agree with each other or with the limits.
     package var inconsistent = 0
     /// Packets that were meant for another node.

@@ -38,7 +38,6 @@ extension ScaleWorld {
         facts.serviceState = node.serviceState
         facts.health = node.health.verdict.health
         return MemberView(
-            identity: MemberIdentity(id: node.id, boot: Boot(1), session: 0), incarnation: 0, status: .alive,
-            facts: facts, since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: false)
+            identity: MemberIdentity(id: node.id, boot: Boot(1), session: 0), facts: facts, since: .origin)
     }
 }
