@@ -1,11 +1,22 @@
 // `--language-for 'GLOB=deu'`: the language of an entry by its path.
 
 internal import ClusterModel
+internal import Glibc
+
+/// A pattern by the rules of a shell, except that `*` also stands for `/`.
+struct ShellPattern: Sendable {
+    let bytes: [UInt8]
+
+    /// Whether all of a path fits. The process keeps the C locale, so `?` and a set stand for one byte.
+    func matches(_ path: [UInt8]) -> Bool {
+        CPath.with(bytes) { pattern in CPath.with(path) { fnmatch(pattern, $0, 0) } } == 0
+    }
+}
 
 /// Rules in the order in which they were given; the first that matches wins.
 package struct LanguageRules: Sendable {
     private struct Rule: Sendable {
-        let patterns: [PathPattern]
+        let patterns: [ShellPattern]
         let language: String
     }
 
@@ -29,8 +40,7 @@ package struct LanguageRules: Sendable {
             let pattern = Array(bytes[..<equals])
             let isAnchored = pattern.first == RawPath.slash
             let patterns = isAnchored ? [pattern] : [pattern, Array("*/".utf8) + pattern]
-            rules.append(
-                Rule(patterns: patterns.map { PathPattern($0, brackets: .sets) }, language: language))
+            rules.append(Rule(patterns: patterns.map(ShellPattern.init), language: language))
         }
         self.rules = rules
         sources = texts.map(\.bytes)

@@ -5,7 +5,7 @@ internal import ClusterModel
 /// Shell patterns. One without a slash is compared with the file's name, any other with the end of its path.
 package struct SourceFilter: Sendable {
     private struct Rule: Sendable {
-        let pattern: PathPattern
+        let pattern: ShellPattern
         let isOfName: Bool
 
         init(_ text: [UInt8]) {
@@ -13,7 +13,7 @@ package struct SourceFilter: Sendable {
             let isWhole: Bool = text.first == RawPath.slash || SourceReference(bytes: text).remoteScheme != nil
             let start: [UInt8] = isOfName || isWhole ? [] : Array("*/".utf8)
             let end: [UInt8] = text.last == RawPath.slash ? Array("*".utf8) : []
-            pattern = PathPattern(start + text + end, brackets: .sets)
+            pattern = ShellPattern(bytes: start + text + end)
         }
 
         func applies(to item: FeedItem) -> Bool {

@@ -56,7 +56,7 @@ struct JobOrder: Codable, Sendable {
         case .cancel: isCancelled = true
         case .relabel(let language, let pattern, let redo):
             guard redo || !isCancelled, job.language != language,
-                PathPattern(Array(pattern), brackets: .literal).matches(job.source.bytes)
+                PathPattern(Array(pattern)).matches(job.source.bytes)
             else { return entry }
             (job.language, epoch, isCancelled) = (language, NextEpoch.relabel(to: language, after: epoch), false)
         case .redo: epoch = NextEpoch.arrival(afterOrder: number, in: epoch)
