@@ -30,7 +30,7 @@ struct JobHoldersTests {
             Fetches.Fetch(
                 assignment: assignment, entry: entry, origin: .node(other), since: .origin, isSuspect: false))
         core.claims[key] = Claim(
-            slot: nil, epoch: 0, attempt: 1, position: entry.position, batch: World.batch, claimedAt: .origin)
+            slot: nil, epoch: 0, attempt: 1, position: entry.position, batch: World.batch)
         core.takeOut(key, of: .queue)
         #expect(core.fetches.isEmpty)
         #expect(core.claims.isEmpty)
@@ -59,12 +59,12 @@ struct JobHoldersTests {
         core.deferred.insert(entry, due: .origin)
         _ = core.setAside.insert(entry, lacking: .language("eng", .fast), at: .origin)
         let lease = Lease(
-            thief: other, epoch: 0, attempt: 1, batch: World.batch, grantedAt: .origin, expiresAt: .origin)
+            thief: other, epoch: 0, attempt: 1, batch: World.batch, expiresAt: .origin)
         core.leases[key] = lease
         core.leases.speculativeRuns[key] = lease
         core.unusedMarks[key] = UnusedMark(epoch: 0, attempt: 1)
         let record = Record(key: key, specification: World.submission(1).specification)
-        core.held.add(HeldJobs.Job(record: record, profile: .standard, isSpeculative: false))
+        core.held.add(HeldJobs.Job(record: record, profile: .standard))
         return core
     }
 

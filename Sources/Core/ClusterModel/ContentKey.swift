@@ -15,12 +15,6 @@ package struct ContentKey: Hashable, Comparable, Sendable {
     ///
     /// - Parameter nodes: in any order. Nil when there is none.
     package func home(among nodes: some Sequence<NodeID>) -> NodeID? {
-        nodes.lazy.map { (weight: weight(of: $0), node: $0) }.max { $0 < $1 }?.node
-    }
-
-    private func weight(of node: NodeID) -> UInt64 {
-        var first = SeededGenerator(seed: node.bits.high ^ bits.high)
-        var second = SeededGenerator(seed: first.next() ^ node.bits.low ^ bits.low)
-        return second.next()
+        nodes.lazy.map { (weight: $0.weight(for: bits), node: $0) }.max { $0 < $1 }?.node
     }
 }

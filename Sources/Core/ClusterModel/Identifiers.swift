@@ -61,6 +61,9 @@ package struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let bits: Bits128
     package init(_ bits: Bits128) { self.bits = bits }
     package var description: String { bits.hex }
+    /// Its weight in rendezvous hashing of anything but shards.
+    package func weight(for id: Bits128) -> UInt64 { InventoryHash.of(bits.high ^ id.high, bits.low ^ id.low) }
+
     package static func < (left: NodeID, right: NodeID) -> Bool { left.bits < right.bits }
 }
 
@@ -100,6 +103,9 @@ package struct ShardLayout: Hashable, Sendable {
     package static let standard = ShardLayout(exponent: 10)
 
     package var count: Int { 1 << exponent }
+
+    /// In ascending order.
+    package var shards: [ShardIndex] { (0..<count).map(ShardIndex.init) }
 
     /// The shard that holds a key: the key's leading bits.
     package func shard(of key: JobKey) -> ShardIndex {

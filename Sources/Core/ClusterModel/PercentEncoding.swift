@@ -6,17 +6,22 @@ package enum PercentEncoding {
 
     /// Every byte but letters, digits, `-`, `.`, `_`, `~` (and `/` where it is kept) as `%XX`.
     package static func encode(_ bytes: some Sequence<UInt8>, keepsSlash: Bool) -> String {
+        encode(bytes) { byte in
+            switch Unicode.Scalar(byte) {
+            case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": true
+            default: keepsSlash && byte == UInt8(ascii: "/")
+            }
+        }
+    }
+
+    /// Every byte that is not plain as `%XX`.
+    static func encode(_ bytes: some Sequence<UInt8>, isPlain: (UInt8) -> Bool) -> String {
         var encoded: [UInt8] = []
         encoded.reserveCapacity(bytes.underestimatedCount)
         for byte in bytes {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                UInt8(ascii: "~"):
+            if isPlain(byte) {
                 encoded.append(byte)
-            case UInt8(ascii: "/") where keepsSlash:
-                encoded.append(byte)
-            default:
+            } else {
                 encoded += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
             }
         }
@@ -30,14 +35,7 @@ package enum PercentEncoding {
 
     /// Undoes the encoding of a path or of an account. An escape that is none stays as it is.
     package static func decode(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        func value(_ digit: UInt8) -> UInt8? {
-            switch digit {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0")
-            case UInt8(ascii: "A")...UInt8(ascii: "F"): digit - UInt8(ascii: "A") + 10
-            case UInt8(ascii: "a")...UInt8(ascii: "f"): digit - UInt8(ascii: "a") + 10
-            default: nil
-            }
-        }
+        func value(_ digit: UInt8) -> Int? { Character(Unicode.Scalar(digit)).hexDigitValue }
         let bytes = Array(bytes)
         var decoded: [UInt8] = []
         decoded.reserveCapacity(bytes.count)
@@ -47,7 +45,7 @@ package enum PercentEncoding {
             if byte == UInt8(ascii: "%"), position + 2 < bytes.count, let high = value(bytes[position + 1]),
                 let low = value(bytes[position + 2])
             {
-                decoded.append(high << 4 | low)
+                decoded.append(UInt8(high << 4 | low))
                 position += 3
                 continue
             }

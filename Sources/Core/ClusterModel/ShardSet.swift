@@ -6,9 +6,10 @@ package struct ShardSet: Hashable, Sendable {
     package private(set) var words: [UInt64]
     package let layout: ShardLayout
 
-    package init(layout: ShardLayout) {
+    package init(_ shards: [ShardIndex] = [], layout: ShardLayout) {
         self.layout = layout
         words = Array(repeating: 0, count: (layout.count + 63) / 64)
+        for shard in shards { insert(shard) }
     }
 
     /// Reads words as `words` gives them. Nil when their number, or a bit beyond the last shard, does not fit the layout.
@@ -19,11 +20,7 @@ package struct ShardSet: Hashable, Sendable {
         self.layout = layout
     }
 
-    package static func all(_ layout: ShardLayout) -> ShardSet {
-        var set = ShardSet(layout: layout)
-        for shard in 0..<layout.count { set.insert(ShardIndex(shard)) }
-        return set
-    }
+    package static func all(_ layout: ShardLayout) -> ShardSet { ShardSet(layout.shards, layout: layout) }
 
     package func contains(_ shard: ShardIndex) -> Bool {
         words[shard.rawValue / 64] >> UInt64(shard.rawValue % 64) & 1 == 1

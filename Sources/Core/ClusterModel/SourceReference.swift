@@ -31,28 +31,13 @@ package struct SourceReference: Hashable, Comparable, Sendable {
     /// URL with every byte outside of printable ASCII percent-encoded.
     package var text: String {
         if let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) { return text }
-        let hex = Array("0123456789ABCDEF".utf8)
-        var encoded = Array("file://".utf8)
-        for byte in bytes {
-            let isPlain = byte > 0x20 && byte < 0x7F && byte != UInt8(ascii: "%")
-            if isPlain {
-                encoded.append(byte)
-            } else {
-                encoded += [UInt8(ascii: "%"), hex[Int(byte >> 4)], hex[Int(byte & 15)]]
-            }
-        }
-        return String(decoding: encoded, as: UTF8.self)
+        return "file://" + PercentEncoding.encode(bytes) { $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "%") }
     }
 
     /// Reads what `text` wrote: `file:///…` is percent-decoded to a path, everything else is taken as it is.
     package init(text: String) {
-        let prefix = Array("file://".utf8)
         let given = Array(text.utf8)
-        guard given.starts(with: prefix), given.count > prefix.count, given[prefix.count] == UInt8(ascii: "/") else {
-            self.init(bytes: given)
-            return
-        }
-        self.init(bytes: PercentEncoding.decode(given.dropFirst(prefix.count)))
+        bytes = given.starts(with: "file:///".utf8) ? PercentEncoding.decode(given.dropFirst("file://".count)) : given
     }
 }
 
@@ -99,12 +84,7 @@ package struct SourceFingerprint: Hashable, Comparable, Sendable {
 
     package static func < (left: SourceFingerprint, right: SourceFingerprint) -> Bool {
         let (first, second) = ((left.byteCount, left.modifiedNanoseconds), (right.byteCount, right.modifiedNanoseconds))
-        if first != second { return first < second }
-        switch (left.tag, right.tag) {
-        case (_, nil): return false
-        case (nil, _): return true
-        case (let first?, let second?): return first.lexicographicallyPrecedes(second)
-        }
+        return first != second ? first < second : (left.tag ?? []).lexicographicallyPrecedes(right.tag ?? [])
     }
 }
 

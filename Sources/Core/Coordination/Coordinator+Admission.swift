@@ -154,11 +154,7 @@ extension Coordinator {
         let deadline = step.now + timing.submission
         submissions.byRequest[request]?.deadline = deadline
         submissions.byRequest[request]?.isExtended = false
-        submissions.byRequest[request]?.add(
-            new: answer.new, known: answer.known, changed: answer.changed, otherLanguage: answer.otherLanguage,
-            otherOrigin: answer.otherOrigin,
-            copies: answer.copies)
-        if let refusal = answer.refusal { submissions.byRequest[request]?.admission.refusal = refusal }
+        submissions.byRequest[request]?.add(answer)
         settle(request, in: &step)
     }
 
@@ -198,8 +194,7 @@ extension Coordinator {
         _ entries: [Submission], _ batch: Batch, for requester: PendingAdmission.Requester, floor: UInt32 = 0,
         in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        var admission = Admission()
-        admission.wantedCopies = wantedCopies
+        var admission = AdmitAnswer(number: 0, copies: wantedCopies)
         var owed: [NodeID: [JobKey: Int64]] = [:]
         var shards = ShardSet(layout: layout)
         var choice = try CohortChoice(batch: batch.id, floor: floor, ledger: step.ledger)
@@ -290,12 +285,11 @@ extension Coordinator {
             }
             try enqueue(effect, ledger: step.ledger)
         }
-        let marks = try marks(of: choice.touched, in: batch.id, in: &step)
+        admission.marks = try marks(of: choice.touched, in: batch.id, in: &step)
         try awaitCopies(
             PendingAdmission(
-                requester: requester, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
-                shards: shards, table: placement.table, deadline: step.now + timing.copies,
-                batch: batch.id, marks: marks),
+                requester: requester, answer: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
+                shards: shards, table: placement.table, deadline: step.now + timing.copies, batch: batch.id),
             in: &step)
     }
 
@@ -391,31 +385,22 @@ extension Coordinator {
     }
 
     private mutating func answer(_ pending: PendingAdmission, in step: inout Step<some Ledger>) throws(LedgerError) {
-        if let batch = pending.batch { try merge(pending.marks, into: batch, isOwn: true, in: &step) }
-        var admission = pending.admission
+        if let batch = pending.batch { try merge(pending.answer.marks, into: batch, isOwn: true, in: &step) }
+        var answer = pending.answer
         // The job with the fewest copies counts.
-        admission.copies =
+        answer.copies =
             pending.shards.shards.map { shard in
                 pending.table.replicas(of: shard).count { $0 == node || pending.owed[$0] == nil }
-            }.min() ?? admission.wantedCopies
+            }.min() ?? answer.copies
         // A node that is no replica has a copy all the same, until it has been handed over.
-        admission.copies = max(1, admission.copies)
+        answer.copies = max(1, answer.copies)
         switch pending.requester {
         case .client(let request):
-            guard submissions.byRequest[request] != nil else {
-                return answer(request, admission, in: &step)
-            }
             submissions.byRequest[request]?.ownParts -= 1
-            submissions.byRequest[request]?.add(
-                new: admission.new, known: admission.known, changed: admission.changed,
-                otherLanguage: admission.otherLanguage, otherOrigin: admission.otherOrigin, copies: admission.copies)
+            submissions.byRequest[request]?.add(answer)
             settle(request, in: &step)
         case .peer(let peer, let number):
-            var answer = AdmitAnswer(
-                number: number, new: admission.new, known: admission.known, changed: admission.changed,
-                copies: admission.copies)
-            (answer.marks, answer.otherLanguage) = (pending.marks, admission.otherLanguage)
-            answer.otherOrigin = admission.otherOrigin
+            answer.number = number
             submissions.keep(answer, to: peer)
             send(.admitted(answer), to: peer, in: &step)
         case .secondPass(let runner, let number): answerImprovement(number, of: runner, in: &step)

@@ -120,31 +120,13 @@ extension Coordinator {
     }
 
     func sendCatalogue(to peer: NodeID, wantsAnswer: Bool, in step: inout Step<some Ledger>) throws(LedgerError) {
-        let batches = try step.ledger.batches()
-        let settings = ClusterSetting.Name.allCases.compactMap { catalogue.settings[$0] }
-        let watches = watches
-        var start = 0
-        repeat {
-            let end = min(start + Limits.catalogueChunkCount, batches.count)
-            let isLast = end == batches.count
-            step.effects.append(
-                .send(
-                    peer,
-                    .catalogue(
-                        withPauses(Catalogue(batches: Array(batches[start..<end]), settings: isLast ? settings : [])),
-                        wantsAnswer: wantsAnswer && isLast && watches.isEmpty)))
-            start = end
-        } while start < batches.count
-        start = 0
-        while start < watches.count {
-            let end = min(start + Limits.watchChunkCount, watches.count)
-            step.effects.append(
-                .send(
-                    peer,
-                    .catalogue(
-                        Catalogue(batches: [], watches: Array(watches[start..<end])),
-                        wantsAnswer: wantsAnswer && end == watches.count)))
-            start = end
+        var parts = try step.ledger.batches().chunked(by: Limits.catalogueChunkCount).map { Catalogue(batches: $0) }
+        var last = parts.popLast() ?? Catalogue(batches: [])
+        last.settings = ClusterSetting.Name.allCases.compactMap { catalogue.settings[$0] }
+        parts = (parts + [last]).map(withPauses)
+        parts += watches.chunked(by: Limits.watchChunkCount).map { Catalogue(batches: [], watches: $0) }
+        for (index, part) in parts.enumerated() {
+            step.effects.append(.send(peer, .catalogue(part, wantsAnswer: wantsAnswer && index == parts.count - 1)))
         }
     }
 

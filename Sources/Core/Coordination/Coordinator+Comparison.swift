@@ -128,9 +128,7 @@ extension Coordinator {
 
     /// The digest of all that this node has of a shard.
     func total(_ shard: ShardIndex, ledger: some Ledger) throws(LedgerError) -> RecordDigest {
-        var sum = RecordDigest()
-        for bucket in try ledger.digests(shard) { sum += bucket }
-        return sum
+        try ledger.digests(shard).reduce(into: RecordDigest(), +=)
     }
 
     /// The answer to an offer of this node.
@@ -255,9 +253,7 @@ extension Coordinator {
             // Only a replica can say that something is in safe hands.
             guard ownShards.replica.contains(theirs.shard) else { continue }
             let mine = try step.ledger.digests(theirs.shard)
-            var sum = RecordDigest()
-            for bucket in mine { sum += bucket }
-            if sum == theirs.digest {
+            if mine.reduce(into: RecordDigest(), +=) == theirs.digest {
                 answer.equal.append(theirs.shard)
                 comparisons.noteEqual(theirs.shard, with: peer)
                 comparisons.noteComplete(theirs.shard, at: peer)
@@ -276,28 +272,10 @@ extension Coordinator {
             ownShards.replica.contains(list.shard)
         else { return }
         let mine = try step.ledger.stamps(in: list.first...list.last, limit: .max)
-        var wanted: [JobKey] = []
-        var missing: [JobKey] = []
-        var index = 0
-        for stamp in list.stamps.prefix(Limits.keyListCount) {
-            while index < mine.count, mine[index].key < stamp.key {
-                missing.append(mine[index].key)
-                index += 1
-            }
-            if index < mine.count, mine[index].key == stamp.key {
-                if mine[index].value != stamp.value {
-                    wanted.append(stamp.key)
-                    missing.append(stamp.key)
-                }
-                index += 1
-            } else {
-                wanted.append(stamp.key)
-            }
-        }
-        while index < mine.count {
-            missing.append(mine[index].key)
-            index += 1
-        }
+        let theirs = list.stamps.prefix(Limits.keyListCount)
+        let shared = Set(mine).intersection(theirs)
+        let wanted = theirs.filter { !shared.contains($0) }.map(\.key)
+        let missing = mine.filter { !shared.contains($0) }.map(\.key)
         if !list.isHandOver, !isBroken(by: .compareOnly) { repair(missing, to: peer) }
         send(.keyAnswer(KeyAnswer(number: list.number, wanted: wanted)), to: peer, in: &step)
     }

@@ -12,7 +12,6 @@ struct Claim: Hashable, Sendable {
     /// Where it stands in this node's queue; nil for one that came from another node.
     let position: QueuePosition?
     let batch: BatchID
-    let claimedAt: Instant
     /// Kept for a result whose record is no longer here when it arrives.
     var cohorts = CohortRange.any
     /// Whether its batch was removed meanwhile. A merge of clusters may have brought another of the same identity since.
@@ -161,7 +160,7 @@ extension Coordinator {
     ) -> Assignment {
         claims[record.key] = Claim(
             slot: slot, epoch: record.epoch, attempt: record.attempts, position: position,
-            batch: record.specification.batch, claimedAt: now, cohorts: record.cohorts)
+            batch: record.specification.batch, cohorts: record.cohorts)
         unsuited.removeLack(record.key)
         counters.claims += 1
         slots.add(record, reader: profile.reader, isSuspect: isSuspect, to: slot, at: now)

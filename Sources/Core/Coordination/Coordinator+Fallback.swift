@@ -51,12 +51,12 @@ extension Coordinator {
     /// Submits the fallback jobs that are not in flight, and stores the results whose fallback jobs were admitted.
     mutating func advancePendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard pendingFallbacks.hasReady else { return }
-        for (key, end) in pendingFallbacks.byKey.inOrder where end.request == nil && !end.isAdmitted {
+        for (key, end) in pendingFallbacks.inOrder where end.request == nil && !end.isAdmitted {
             let request = takeOwnRequest()
             pendingFallbacks[key]?.request = request
             try submit([end.job], request: request, in: &step)
         }
-        for (key, end) in pendingFallbacks.byKey.inOrder where end.isAdmitted {
+        for (key, end) in pendingFallbacks.inOrder where end.isAdmitted {
             pendingFallbacks[key] = nil
             try finish(end.slot, end.assignment, .recognised(end.result), in: &step)
         }
@@ -65,7 +65,7 @@ extension Coordinator {
     /// Gives up the results that still await their fallback jobs as a drain's deadline nears. Their jobs rerun
     /// elsewhere.
     mutating func giveBackPendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
-        for (key, end) in pendingFallbacks.byKey.inOrder {
+        for (key, end) in pendingFallbacks.inOrder {
             pendingFallbacks[key] = nil
             try finish(end.slot, end.assignment, .returned, in: &step)
         }

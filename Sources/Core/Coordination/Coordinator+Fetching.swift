@@ -60,7 +60,11 @@ extension Coordinator {
 
     /// What this node has not got for a job that another one has let it have; nil when it has all.
     func lack(of record: Record, _ profile: Profile) -> JobRequirement? {
-        guard !isBroken(by: .takeWhatCannotBeRead) else { return nil }
+        isBroken(by: .takeWhatCannotBeRead) ? nil : unmetRequirement(of: record, profile)
+    }
+
+    /// The first of a job's models, options and reader that this node lacks.
+    func unmetRequirement(of record: Record, _ profile: Profile) -> JobRequirement? {
         let language = JobRequirement.language(record.specification.language, profile.models)
         if !canMeet(language) { return language }
         let support: [JobRequirement] = JobRequirement.support(for: profile, language: record.specification.language)
@@ -216,7 +220,7 @@ extension Coordinator {
             claims[next.assignment.key] = Claim(
                 slot: nil, epoch: next.assignment.epoch, attempt: next.assignment.attempt,
                 position: held[next.assignment.key] == nil ? next.entry.position : nil,
-                batch: next.assignment.specification.batch, claimedAt: step.now)
+                batch: next.assignment.specification.batch)
             // What was given up before may be the same file.
             endAbandoned(in: &step)
             step.effects.append(.fetch(next.assignment))
@@ -288,10 +292,7 @@ extension Coordinator {
     mutating func handleFetched(
         _ assignment: Assignment, _ failure: Failure?, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        guard let failure else {
-            _ = fetches.arrive(assignment, at: step.now)
-            return
-        }
+        guard let failure else { return fetches.arrive(assignment, at: step.now) }
         let isOfFolder = blamedFolder(failure, assignment.specification.source) != nil
         guard fetches.fail(assignment, failure, isOfFolder: isOfFolder, at: step.now) else { return }
         try finish(nil, assignment, .failed(failure), in: &step)
@@ -411,9 +412,7 @@ extension Coordinator {
             byPrimary[primary, default: []].append(HeldJob(unstarted: job.record))
         }
         for (primary, jobs) in byPrimary.inOrder {
-            for start in stride(from: 0, to: jobs.count, by: Limits.heldJobCount) {
-                send(.giveBack(Array(jobs[start...].prefix(Limits.heldJobCount))), to: primary, in: &step)
-            }
+            for chunk in jobs.chunked(by: Limits.heldJobCount) { send(.giveBack(chunk), to: primary, in: &step) }
         }
     }
 

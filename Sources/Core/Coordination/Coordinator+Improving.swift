@@ -151,7 +151,7 @@ extension Coordinator {
         }
         try awaitCopies(
             PendingAdmission(
-                requester: requester, admission: Admission(), owed: owed, shards: ShardSet(layout: layout),
+                requester: requester, owed: owed, shards: ShardSet(layout: layout),
                 table: placement.table, deadline: step.now + timing.copies),
             in: &step)
     }

@@ -35,9 +35,9 @@ extension Coordinator {
         if !isOwn, try bringsBase(update, of: id, ledger: step.ledger) { auditSoon(id, at: step.now) }
         let changed = try step.ledger.merge(update, into: id)
         if isOwn, !update.cells.isEmpty {
-            var shards = inventories.unspread[id] ?? ShardSet(layout: layout)
-            for cell in update.cells.keys { shards.insert(cell.shard) }
-            inventories.unspread[id] = shards
+            var unspread = shards(of: update)
+            if let earlier = inventories.unspread[id] { unspread.formUnion(earlier) }
+            inventories.unspread[id] = unspread
         }
         guard !changed.isEmpty else { return }
         inventories.note(batch, inventoryDigest: try step.ledger.inventory(of: id).digest)
@@ -67,15 +67,11 @@ extension Coordinator {
 
     // MARK: Comparing
 
-    mutating func compareInventories(with peer: NodeID, in step: inout Step<some Ledger>) {
-        send(.inventory(.digest(inventoryDigest)), to: peer, in: &step)
-    }
-
     /// Compares catalogue and inventories with these members now, because their answers to a question differed.
     mutating func synchronise(with peers: [NodeID], in step: inout Step<some Ledger>) {
         for peer in peers where peer != node && members.isAlive(peer) {
             send(.catalogueDigest(catalogue.digest), to: peer, in: &step)
-            compareInventories(with: peer, in: &step)
+            send(.inventory(.digest(inventoryDigest)), to: peer, in: &step)
         }
     }
 
@@ -88,8 +84,8 @@ extension Coordinator {
         case .digest:
             send(.catalogue(withPauses(Catalogue(batches: [])), wantsAnswer: false), to: peer, in: &step)
             let all = inventories.digests.inOrder.map { BatchDigest(batch: $0.key, digest: $0.value) }
-            for start in stride(from: 0, to: all.count, by: Limits.catalogueChunkCount) {
-                send(.inventory(.list(Array(all[start...].prefix(Limits.catalogueChunkCount)))), to: peer, in: &step)
+            for chunk in all.chunked(by: Limits.catalogueChunkCount) {
+                send(.inventory(.list(chunk)), to: peer, in: &step)
             }
         case .list(let digests):
             // A batch that is not known here arrives with the catalogue, and its inventory with the next comparison.
@@ -175,10 +171,10 @@ extension Coordinator {
     /// Every member has an update. Only marks that have changed since must be announced again.
     private mutating func noteSpread(_ update: InventoryUpdate, ledger: some Ledger) throws(LedgerError) {
         let left = try unspreadMarks(of: update.batch.id, ledger: ledger).changes(for: update.inventory)
-        var shards = ShardSet(layout: layout)
-        for cell in left.cells.keys { shards.insert(cell.shard) }
-        inventories.unspread[update.batch.id] = shards.isEmpty ? nil : shards
+        inventories.unspread[update.batch.id] = left.cells.isEmpty ? nil : shards(of: left)
     }
+
+    private func shards(of marks: Inventory) -> ShardSet { ShardSet(marks.cells.keys.map(\.shard), layout: layout) }
 
     /// Sends what is due, and ends the announcements that all have committed. A member that is silent until the deadline
     /// catches up by comparison.

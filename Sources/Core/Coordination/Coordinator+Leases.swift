@@ -73,14 +73,11 @@ extension Coordinator {
         // One at a time for a thief as well: what waits there beside one that kills its node shares its fate unstarted.
         let hasSuspect = leases.byKey.values.contains { $0.isSuspect && $0.thief == steal.thief }
         var lacked = Set(steal.request.lacked)
+        let loaded = steal.request.languages
         var readings: [String: Int64] = [:]
         var jobs: [GrantedJob] = []
         while jobs.count < min(count, Limits.grantCount) {
-            let language =
-                steal.request.languages.isEmpty
-                ? nil
-                : steal.request.languages[
-                    jobs.count % steal.request.languages.count]
+            let language = loaded.isEmpty ? nil : loaded[jobs.count % loaded.count]
             guard
                 let next = try takeNext(
                     for: steal.thief, preferring: language, allowsSuspect: !takesWork && !hasSuspect && jobs.isEmpty,
@@ -106,7 +103,7 @@ extension Coordinator {
         let marked = try mark(job, for: thief, in: &step)
         leases[marked.record.key] = Lease(
             thief: thief, epoch: marked.record.epoch, attempt: marked.record.attempts, batch: marked.batch.id,
-            grantedAt: step.now, expiresAt: step.now + timing.lease, isSuspect: marked.isSuspect)
+            expiresAt: step.now + timing.lease, isSuspect: marked.isSuspect)
         return marked
     }
 
@@ -161,8 +158,7 @@ extension Coordinator {
                 held.remove(job.key)
                 leases[job.key] = Lease(
                     thief: thief, epoch: job.epoch, attempt: job.attempt, batch: record.specification.batch,
-                    grantedAt: step.now, expiresAt: step.now + timing.lease,
-                    runningSince: job.isRunning ? step.now : nil)
+                    expiresAt: expiresAt, runningSince: job.isRunning ? step.now : nil)
                 timers.start(.leases, at: step.now + Self.leaseCheckInterval)
             }
         }
@@ -174,10 +170,10 @@ extension Coordinator {
         _ jobs: [HeldJob], from thief: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         for job in jobs.prefix(Limits.heldJobCount) {
-            if var speculativeRun = leases.speculativeRuns[job.key], speculativeRun.thief == thief {
+            if let run = leases.speculativeRuns[job.key], run.thief == thief {
                 // Who does not want it now would not want it at once again.
-                speculativeRun.expiresAt = min(speculativeRun.expiresAt, step.now + timing.renewal)
-                leases.speculativeRuns[job.key] = speculativeRun
+                let end = min(run.expiresAt, step.now + timing.renewal)
+                leases.speculativeRuns[job.key]?.expiresAt = end
             }
             if let lease = leases[job.key], lease.thief != thief || lease.epoch != job.epoch { continue }
             guard ownShards.isPrimary(of: job.key), claims[job.key] == nil,
@@ -255,9 +251,7 @@ extension Coordinator {
             giveUpFetch(key)
         }
         for key in leases.byKey.keys where !ownShards.isPrimary(of: key) { leases[key] = nil }
-        for key in leases.speculativeRuns.keys where !ownShards.isPrimary(of: key) {
-            leases.speculativeRuns[key] = nil
-        }
+        leases.speculativeRuns = leases.speculativeRuns.filter { ownShards.isPrimary(of: $0.key) }
         unusedMarks = unusedMarks.filter { ownShards.isPrimary(of: $0.key) }
     }
 }

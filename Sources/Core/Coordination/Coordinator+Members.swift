@@ -111,12 +111,11 @@ extension Coordinator {
     ) {
         var primary = ShardSet(layout: layout)
         var replica = ShardSet(layout: layout)
-        for index in 0..<layout.count {
-            let shard = ShardIndex(index)
+        for shard in layout.shards {
             let set = placement.replicas(of: shard)
             let isReplica = set.contains(node)
-            if isReplica { replica.insert(shard) }
             if isReplica {
+                replica.insert(shard)
                 handOver.moved.remove(shard)
             } else if ownShards.replica.contains(shard) {
                 handOver.moved.insert(shard)

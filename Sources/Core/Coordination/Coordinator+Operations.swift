@@ -10,13 +10,10 @@ extension Coordinator {
     ) throws(LedgerError) {
         let number = takeNumber()
         var missing = ShardSet.all(layout)
-        if case .jobs(let keys) = operation.selection {
-            missing = ShardSet(layout: layout)
-            for key in keys { missing.insert(layout.shard(of: key)) }
-        }
+        if case .jobs(let keys) = operation.selection { missing = ShardSet(keys.map(layout.shard), layout: layout) }
         operations.asked[number] = PendingOperation(
             request: request, deadline: step.now + timing.operation, missing: missing)
-        carryOut(operation, missing, for: .own(number))
+        carryOut(OperateRequest(number: number, operation: operation, shards: missing), for: node)
         var byPrimary: [NodeID: ShardSet] = [:]
         for shard in missing.shards {
             guard let primary = placement.primary(of: shard), primary != node else { continue }
@@ -29,19 +26,18 @@ extension Coordinator {
 
     /// A peer's: on those of the named shards of which this node is primary.
     mutating func handleOperate(_ request: OperateRequest, from peer: NodeID) {
-        let requester = BulkOperation.Requester.peer(peer, number: request.number)
-        guard !operations.underWay.contains(where: { $0.requester == requester }),
+        guard !operations.underWay.contains(where: { $0.requester == peer && $0.answer.number == request.number }),
             operations.underWay.count < Limits.operationCount
         else { return }
-        carryOut(request.operation, request.shards, for: requester)
+        carryOut(request, for: peer)
     }
 
-    private mutating func carryOut(_ operation: Operation, _ shards: ShardSet, for requester: BulkOperation.Requester) {
-        var own = ShardSet(layout: layout)
-        for shard in shards.shards where ownShards.primary.contains(shard) { own.insert(shard) }
+    private mutating func carryOut(_ request: OperateRequest, for requester: NodeID) {
+        let own = ShardSet(request.shards.shards.filter(ownShards.primary.contains), layout: layout)
         var bulk = BulkOperation(
-            requester: requester, kind: operation.kind, shards: own, batches: [], jobs: [], expandsAllBatches: false)
-        switch operation.selection {
+            requester: requester, kind: request.operation.kind,
+            answer: OperateAnswer(number: request.number, changed: 0, shards: own, found: []))
+        switch request.operation.selection {
         case .batch(let id): bulk.batches = [id]
         case .allBatches: bulk.expandsAllBatches = true
         case .jobs(let keys): bulk.jobs = keys.filter { own.contains(layout.shard(of: $0)) }
@@ -61,8 +57,8 @@ extension Coordinator {
             let page = try step.ledger.records(
                 batch: batch, outcome: operation.kind == .cancel ? .pending : nil,
                 afterSequence: operation.afterSequence, limit: Limits.listingPageCount)
-            for (_, record) in page where operation.shards.contains(layout.shard(of: record.key)) {
-                if try apply(operation.kind, to: record, in: &step) { operation.changed += 1 }
+            for (_, record) in page where operation.answer.shards.contains(record.key) {
+                if try apply(operation.kind, to: record, in: &step) { operation.answer.changed += 1 }
             }
             if let last = page.last {
                 operation.afterSequence = last.sequence
@@ -73,49 +69,31 @@ extension Coordinator {
         } else {
             for key in operation.jobs.prefix(Limits.listingPageCount) {
                 guard let record = try step.ledger.record(key) else { continue }
-                operation.found.append(key)
-                if try apply(operation.kind, to: record, in: &step) { operation.changed += 1 }
+                operation.answer.found.append(key)
+                if try apply(operation.kind, to: record, in: &step) { operation.answer.changed += 1 }
             }
             operation.jobs.removeFirst(min(Limits.listingPageCount, operation.jobs.count))
         }
         if operation.batches.isEmpty, operation.jobs.isEmpty {
             operations.underWay.removeFirst()
-            answer(operation, in: &step)
+            guard operation.requester != node else { return handleOperated(operation.answer, in: &step) }
+            send(.operated(operation.answer), to: operation.requester, in: &step)
         } else {
             operations.underWay[0] = operation
         }
     }
 
-    private mutating func answer(_ operation: BulkOperation, in step: inout Step<some Ledger>) {
-        switch operation.requester {
-        case .own(let number):
-            note(number, operation.changed, operation.shards, operation.found, in: &step)
-        case .peer(let peer, let number):
-            send(
-                .operated(
-                    OperateAnswer(
-                        number: number, changed: operation.changed, shards: operation.shards, found: operation.found)),
-                to: peer, in: &step)
-        }
-    }
-
-    mutating func handleOperated(_ answer: OperateAnswer, from peer: NodeID, in step: inout Step<some Ledger>) {
-        note(answer.number, answer.changed, answer.shards, answer.found, in: &step)
-    }
-
-    private mutating func note(
-        _ number: UInt64, _ changed: Int, _ shards: ShardSet, _ found: [JobKey], in step: inout Step<some Ledger>
-    ) {
-        guard var pending = operations.asked[number] else { return }
+    mutating func handleOperated(_ answer: OperateAnswer, in step: inout Step<some Ledger>) {
+        guard var pending = operations.asked[answer.number] else { return }
         // A doubled answer names nothing that is still missing.
-        let newShards = shards.shards.filter { pending.missing.contains($0) }
+        let newShards = answer.shards.shards.filter { pending.missing.contains($0) }
         for shard in newShards { pending.missing.remove(shard) }
         if !newShards.isEmpty {
-            pending.changed += changed
-            pending.found += found
+            pending.changed += answer.changed
+            pending.found += answer.found
         }
-        operations.asked[number] = pending
-        if pending.missing.isEmpty { finish(number, pending, in: &step) }
+        operations.asked[answer.number] = pending
+        if pending.missing.isEmpty { finish(answer.number, pending, in: &step) }
     }
 
     private mutating func finish(_ number: UInt64, _ pending: PendingOperation, in step: inout Step<some Ledger>) {
@@ -156,7 +134,7 @@ extension Coordinator {
         case .relabel(let language, let pattern, let redo):
             guard record.outcome == .pending || redo, !record.part.isBeyondEnd,
                 record.specification.language != language || record.part.isNotRelabelled,
-                PathPattern(pattern, brackets: .literal).matches(record.specification.source.bytes)
+                PathPattern(pattern).matches(record.specification.source.bytes)
             else { return false }
             changed = Record(
                 key: record.key, specification: record.specification,

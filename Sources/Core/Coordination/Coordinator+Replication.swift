@@ -64,43 +64,35 @@ extension Coordinator {
         while !peer.isWindowFull {
             var copies: [RecordCopy] = []
             var byteCount = 0
+            /// Returns false if the record is gone.
+            func add(_ key: JobKey, sequence: Int64) throws(LedgerError) -> Bool {
+                guard let record = try step.ledger.record(key) else { return false }
+                let result = record.outcome == .done ? try step.ledger.result(key) : nil
+                let copy = RecordCopy(sequence: sequence, record: record, result: result)
+                let earlier: RecordCopy? = try earlierCopy(of: record, ledger: step.ledger)
+                copies += [copy, earlier].compactMap(\.self)
+                byteCount += ((earlier ?? copy).result?.body.count ?? 0) + record.corrections.bytes.count
+                return true
+            }
             let entries = try step.ledger.outbox(
                 to: target, afterSequence: peer.cursor, limit: Limits.replicationChunkCount)
             for entry in entries {
                 if copies.count + 1 >= Limits.replicationChunkCount { break }
                 peer.cursor = entry.sequence
-                guard let copy = try copy(of: entry.key, sequence: entry.sequence, ledger: step.ledger) else {
-                    _ = try step.ledger.acknowledge(entry)
-                    continue
-                }
-                let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
-                copies += [copy, earlier].compactMap(\.self)
-                byteCount += ((earlier ?? copy).result?.body.count ?? 0) + copy.record.corrections.bytes.count
+                if try !add(entry.key, sequence: entry.sequence) { _ = try step.ledger.acknowledge(entry) }
                 if byteCount > Limits.replicationByteCount { break }
             }
             while copies.count + 1 < Limits.replicationChunkCount, byteCount <= Limits.replicationByteCount,
-                let key = peer.takeRepairs(1).first
+                let key = peer.takeRepair()
             {
-                guard let copy = try copy(of: key, sequence: 0, ledger: step.ledger) else { continue }
-                let earlier: RecordCopy? = try earlierCopy(of: copy.record, ledger: step.ledger)
-                copies += [copy, earlier].compactMap(\.self)
-                byteCount += ((earlier ?? copy).result?.body.count ?? 0) + copy.record.corrections.bytes.count
+                _ = try add(key, sequence: 0)
             }
             guard !copies.isEmpty else { return }
             let batches = try step.ledger.batches(of: copies.map(\.record))
             peer.unanswered += copies.count
             peer.resendAt = step.now + timing.resend
-            counters.copiesSent += copies.count
             send(.copies(CopyBatch(batches: batches, copies: copies)), to: target, in: &step)
         }
-    }
-
-    private func copy(
-        of key: JobKey, sequence: Int64, ledger: some Ledger
-    ) throws(LedgerError) -> RecordCopy? {
-        guard let record = try ledger.record(key) else { return nil }
-        let result = record.outcome == .done ? try ledger.result(key) : nil
-        return RecordCopy(sequence: sequence, record: record, result: result)
     }
 
     /// A peer has committed these. An entry that was replaced meanwhile (the record changed again) stays owed.
@@ -170,7 +162,6 @@ extension Coordinator {
                 step.report(.rejectedCopy(sender, record.key, "unknown batch"))
                 continue
             }
-            counters.copiesReceived += 1
             receipts.append(CopyReceipt(sequence: copy.sequence, stamp: record.stamp))
             if known.isRemoved, !isBroken(by: .forgetTombstones) { continue }
             if !ownShards.isReplica(of: record.key), drain == nil {
@@ -185,7 +176,10 @@ extension Coordinator {
             guard effect.changed || effect.new != record else { continue }
             // An earlier result follows its job. Answering it as an outdated copy would never end.
             let isEarlierResult: Bool = index > 0 && batch.copies[index - 1].record.key == record.key
-            if effect.new != record, !isEarlierResult { try oweBack(record.key, to: sender, ledger: step.ledger) }
+            // The sender's copy was older or incomplete: it is told, if it is to keep one.
+            if effect.new != record, !isEarlierResult, placement.replicas(of: record.key).contains(sender) {
+                try owe(record.key, to: sender, ledger: step.ledger)
+            }
             guard effect.changed else { continue }
             if effect.old?.cohorts != effect.new.cohorts { auditLater(known.id, at: step.now) }
             if !ownShards.isReplica(of: record.key) { try owe(record.key, ledger: step.ledger) }
@@ -199,12 +193,6 @@ extension Coordinator {
             }
         }
         if !receipts.isEmpty { acknowledge(receipts, to: sender, isAwaited: isAwaited, in: &step) }
-    }
-
-    /// The sender's copy was older or incomplete: it is told, if it is to keep one.
-    private mutating func oweBack(_ key: JobKey, to sender: NodeID, ledger: some Ledger) throws(LedgerError) {
-        guard placement.replicas(of: key).contains(sender) else { return }
-        try owe(key, to: sender, ledger: ledger)
     }
 
     // MARK: After a change of the replica sets

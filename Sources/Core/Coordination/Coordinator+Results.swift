@@ -115,10 +115,7 @@ extension Coordinator {
         // no attempt is counted. It may be here again by now; twice in a row it is something else.
         let isLacking =
             failure.code == .languageUnavailable
-            && (!configuration.abilities.canRead(current.specification.language, assignment.profile.models)
-                || !JobRequirement.support(for: assignment.profile, language: current.specification.language)
-                    .allSatisfy(canMeet)
-                || !(assignment.profile.reader.map(configuration.hasReader) ?? true)
+            && (unmetRequirement(of: current, assignment.profile) != nil
                 || current.lastFailure?.failure.code != .languageUnavailable)
         let isCounted = failure.code != .sourceUnreachable && !isLacking
         if isCounted {

@@ -59,7 +59,7 @@ extension Coordinator {
         try store(record, result: nil, in: &step)
         leases.speculativeRuns[key] = Lease(
             thief: thief, epoch: record.epoch, attempt: record.attempts, batch: record.specification.batch,
-            grantedAt: step.now, expiresAt: step.now + timing.lease)
+            expiresAt: step.now + timing.lease)
         counters.speculativeRuns += 1
         step.report(.speculated(key, to: thief))
         return GrantedJob(record: record, isSpeculative: true)

@@ -183,7 +183,7 @@ extension Coordinator {
             }
             // While views differ, this node may hold itself for the primary too.
             takeOut(record.key, of: .queue)
-            held.add(HeldJobs.Job(record: record, profile: batch.jobProfile, isSpeculative: job.isSpeculative))
+            held.add(HeldJobs.Job(record: record, profile: batch.jobProfile))
             taken += 1
         }
         if taken == 0 {

@@ -29,12 +29,8 @@ package enum WatchPlacement {
     /// - Parameter serving: nodes that are there and stay, sorted; empty while this node knows of none.
     package static func role(of node: NodeID, in watch: Watch, serving: [NodeID]) -> Role {
         guard watch.isRunning, serving.contains(node) else { return .stands }
-        if watch.source.isPath {
-            if serving.contains(watch.origin) { return watch.origin == node ? .runs : .stands }
-            let rank = ranking(of: watch.id, serving).firstIndex(of: node)
-            return rank.map { .mayTakeOver(rank: $0) } ?? .stands
-        }
-        return ranking(of: watch.id, serving).first == node ? .runs : .stands
+        if let runner = runner(of: watch, serving: serving) { return runner == node ? .runs : .stands }
+        return ranking(of: watch.id, serving).firstIndex(of: node).map { .mayTakeOver(rank: $0) } ?? .stands
     }
 
     /// The node that runs it; nil when none does.
@@ -46,11 +42,7 @@ package enum WatchPlacement {
 
     /// Nodes by their weights, highest first (rendezvous hashing, as for shards).
     package static func ranking(of id: WatchID, _ nodes: [NodeID]) -> [NodeID] {
-        nodes.map { node in
-            var generator = SeededGenerator(seed: node.bits.high ^ id.bits.high)
-            var second = SeededGenerator(seed: generator.next() ^ node.bits.low ^ id.bits.low)
-            return (weight: second.next(), node: node)
-        }.sorted { ($0.weight, $0.node) > ($1.weight, $1.node) }.map(\.node)
+        nodes.map { (weight: $0.weight(for: id.bits), node: $0) }.sorted(by: >).map(\.node)
     }
 }
 
@@ -159,13 +151,10 @@ extension Coordinator {
     }
 
     private mutating func change(_ changed: [Watch], in step: inout Step<some Ledger>) throws(LedgerError) {
-        var start = 0
-        while start < changed.count {
-            let end = min(start + Limits.watchChunkCount, changed.count)
-            let changes = Catalogue(batches: [], watches: Array(changed[start..<end]))
+        for chunk in changed.chunked(by: Limits.watchChunkCount) {
+            let changes = Catalogue(batches: [], watches: chunk)
             try merge(changes, in: &step)
             publish(changes, in: &step)
-            start = end
         }
     }
 

@@ -88,7 +88,7 @@ package struct Coordinator: Sendable {
     var nextNumber: UInt64 = 1
     var splits = Splits()
     /// Results that are held back until the fallback jobs for their low-confidence pages are admitted.
-    var pendingFallbacks = PendingFallbacks()
+    var pendingFallbacks: [JobKey: PendingFallback] = [:]
     var improvements = Improvements()
     /// Whether records of a removed batch are still to be dropped.
     var isDroppingRemoved = true
@@ -137,11 +137,7 @@ package struct Coordinator: Sendable {
     package mutating func restore(from ledger: some Ledger) throws(LedgerError) {
         isNodePaused = try ledger.setting(Self.pausedSetting) == "yes"
         try readCatalogue(ledger: ledger)
-        startedWithJobs = false
-        for index in 0..<layout.count where try ledger.counts(ShardIndex(index)).pending > 0 {
-            startedWithJobs = true
-            break
-        }
+        for shard in layout.shards where try ledger.counts(shard).pending > 0 { startedWithJobs = true }
     }
 
     static let pausedSetting = "paused"
@@ -280,7 +276,7 @@ package struct Coordinator: Sendable {
         case .delivered(let stamps, let segment): try handleDelivered(stamps, segment: segment, in: &step)
         case .undelivered(let stamps): try handleUndelivered(stamps, to: sender, in: &step)
         case .operate(let request): handleOperate(request, from: sender)
-        case .operated(let answer): handleOperated(answer, from: sender, in: &step)
+        case .operated(let answer): handleOperated(answer, in: &step)
         case .improve(let request): try handleImprove(request, of: sender, in: &step)
         case .improved(let number): try endImprovement(number, in: &step)
         }
@@ -411,7 +407,6 @@ package struct Coordinator: Sendable {
 
     /// Sends a message after the commit.
     mutating func send(_ message: CoordinationMessage, to peer: NodeID, in step: inout Step<some Ledger>) {
-        counters.messagesSent += 1
         watchLink(sending: message, to: peer, at: step.now)
         step.effects.append(.send(peer, message))
     }

@@ -16,13 +16,7 @@ package struct CoordinatorCounters: Hashable, Sendable {
     /// The number of slow jobs that this node gave to a second node for speculative execution.
     package var speculativeRuns = 0
     package var leasesExpired = 0
-    /// Copies of records that were sent, received and merged.
-    package var copiesSent = 0
-    package var copiesReceived = 0
-    package var messagesSent = 0
     package var fetchWait: FetchWait = FetchWait()
-
-    package init() {}
 }
 
 /// How far a drain has come.

@@ -86,8 +86,6 @@ struct Fetches: Sendable {
     /// The fallback engines that have jobs among these fetches.
     var usedReaders: Set<String> { Set(byKey.values.compactMap(\.entry.reader)) }
 
-    subscript(key: JobKey) -> Fetch? { byKey[key] }
-
     /// The number of a fallback engine's jobs whose files have arrived or are expected to.
     func readingCount(of reader: String, at now: Instant) -> Int {
         byKey.values.count { $0.entry.reader == reader && ($0.isHere || !isQuiet($0.origin, at: now)) }
@@ -196,9 +194,9 @@ struct Fetches: Sendable {
         origins[fetch.origin] = state
     }
 
-    /// The file is here. Returns false for one that nobody waits for any more.
-    mutating func arrive(_ assignment: Assignment, at now: Instant) -> Bool {
-        guard let fetch = byKey[assignment.key], fetch.assignment == assignment, !fetch.isHere else { return false }
+    /// The file is here. One that nobody waits for any more is ignored.
+    mutating func arrive(_ assignment: Assignment, at now: Instant) {
+        guard let fetch = byKey[assignment.key], fetch.assignment == assignment, !fetch.isHere else { return }
         byKey[assignment.key]?.isHere = true
         noteAvailable(assignment.specification.source)
         let index = fetch.entry.reader == nil ? nil : here.firstIndex { byKey[$0]?.entry.reader == nil }
@@ -208,7 +206,6 @@ struct Fetches: Sendable {
             state.typical = state.typical.map { ($0 * 7 + took) / 8 } ?? took
             state.forgive()
         }
-        return true
     }
 
     /// There is no file. Returns false for one that nobody waits for any more.
@@ -265,9 +262,8 @@ struct Fetches: Sendable {
         guard let fetch = byKey.removeValue(forKey: key) else { return nil }
         if fetch.isHere {
             here.removeAll { $0 == key }
-        } else if var state = origins[fetch.origin] {
-            state.underWay -= 1
-            origins[fetch.origin] = state
+        } else {
+            origins[fetch.origin]?.underWay -= 1
         }
         abandoned.append(fetch.assignment)
         return fetch

@@ -14,8 +14,6 @@ struct HeldJobs: Sendable {
     struct Job: Hashable, Sendable {
         let record: Record
         let profile: Profile
-        /// Whether this is a speculative run of a job that another node is already running.
-        let isSpeculative: Bool
         /// Its primary has given it to somebody else.
         var isLost = false
 
@@ -30,7 +28,6 @@ struct HeldJobs: Sendable {
     var count: Int { byKey.count }
     var waitingCount: Int { waiting.count }
     var waitingKeys: [JobKey] { waiting }
-    var keys: [JobKey] { byKey.keys.sorted() }
 
     subscript(key: JobKey) -> Job? { byKey[key] }
 

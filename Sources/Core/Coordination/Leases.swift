@@ -9,7 +9,6 @@ struct Lease: Hashable, Sendable {
     let epoch: UInt32
     let attempt: UInt32
     let batch: BatchID
-    let grantedAt: Instant
     var expiresAt: Instant
     /// Whether the thief has said that a slot works at it, and since when.
     var runningSince: Instant?

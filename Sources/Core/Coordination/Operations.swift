@@ -4,25 +4,17 @@ import ClusterModel
 
 /// An operation that this node carries out for its shards.
 struct BulkOperation: Sendable {
-    /// The node that asked for a bulk operation and receives its answer.
-    enum Requester: Hashable, Sendable {
-        /// This node itself, under the number of a `PendingOperation`.
-        case own(UInt64)
-        case peer(NodeID, number: UInt64)
-    }
-
-    let requester: Requester
+    /// The node that asked for it, which may be this one.
+    let requester: NodeID
     let kind: Operation.Kind
-    /// The shards that it is carried out for: those asked for of which this node was primary when it began.
-    let shards: ShardSet
+    /// What it has done so far. Its shards are those asked for of which this node was primary when it began.
+    var answer: OperateAnswer
     /// What is left: whole batches, then single jobs.
-    var batches: [BatchID]
-    var jobs: [JobKey]
-    var expandsAllBatches: Bool
+    var batches: [BatchID] = []
+    var jobs: [JobKey] = []
+    var expandsAllBatches = false
     /// Progress in the first batch.
     var afterSequence: Int64 = 0
-    var changed = 0
-    var found: [JobKey] = []
 }
 
 /// A client's operation that waits for the primaries.

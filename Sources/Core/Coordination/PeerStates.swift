@@ -28,11 +28,8 @@ struct PeerState: Sendable {
         return true
     }
 
-    mutating func takeRepairs(_ count: Int) -> [JobKey] {
-        let taken = Array(repairs.prefix(count))
-        repairs.removeFirst(taken.count)
-        repairKeys.subtract(taken)
-        return taken
+    mutating func takeRepair() -> JobKey? {
+        repairs.isEmpty ? nil : repairKeys.remove(repairs.removeFirst())
     }
 }
 

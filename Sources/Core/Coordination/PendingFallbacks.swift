@@ -14,26 +14,18 @@ struct PendingFallback: Sendable {
     var isAdmitted = false
 }
 
-/// All first-pass results on this node that wait for the admission of their fallback jobs.
-struct PendingFallbacks: Sendable {
-    /// By the key of the first job.
-    private(set) var byKey: [JobKey: PendingFallback] = [:]
-
-    subscript(key: JobKey) -> PendingFallback? {
-        get { byKey[key] }
-        set { byKey[key] = newValue }
-    }
-
+/// All first-pass results on this node that wait for the admission of their fallback jobs, by the key of the first job.
+extension [JobKey: PendingFallback] {
     /// Whether there is something to do at once.
-    var hasReady: Bool { byKey.values.contains { $0.isAdmitted || $0.request == nil } }
+    var hasReady: Bool { values.contains { $0.isAdmitted || $0.request == nil } }
 
     /// Takes the answer to a submission, if one of these has made it. A batch that was removed has no job to wait for.
     mutating func note(_ admission: Admission, for request: RequestID) {
-        guard let key = byKey.first(where: { $0.value.request == request })?.key else { return }
+        guard let key = first(where: { $0.value.request == request })?.key else { return }
         if admission.unanswered > 0, admission.refusal == nil {
-            byKey[key]?.request = nil
+            self[key]?.request = nil
         } else {
-            byKey[key]?.isAdmitted = true
+            self[key]?.isAdmitted = true
         }
     }
 }

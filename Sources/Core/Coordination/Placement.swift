@@ -37,12 +37,7 @@ package struct PlacementTable: Hashable, Sendable {
         self.members = sorted
         self.layout = layout
         replicaCount = min(wantedReplicas, sorted.count)
-        var sets: [NodeID] = []
-        sets.reserveCapacity(layout.count * replicaCount)
-        for shard in 0..<layout.count {
-            sets += Self.choose(replicaCount, of: sorted, for: ShardIndex(shard))
-        }
-        replicaSets = sets
+        replicaSets = layout.shards.flatMap { [replicaCount] in Self.choose(replicaCount, of: sorted, for: $0) }
     }
 
     /// The nodes that hold a shard, in placement order.

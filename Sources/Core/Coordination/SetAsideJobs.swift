@@ -20,8 +20,6 @@ struct SetAsideJobs: Sendable {
     private var needs: [JobKey: JobRequirement] = [:]
 
     var isEmpty: Bool { lanes.isEmpty }
-    /// Jobs that are remembered.
-    var count: Int { needs.count }
     /// The fallback engines that have a lane, sorted.
     var readers: [String] {
         lanes.keys.compactMap { if case .reader(let name) = $0 { name } else { nil } }.sorted()

@@ -50,8 +50,7 @@ package struct ShardChoice: Hashable, Sendable {
     /// Before anybody was asked: the primary of each shard.
     package init(guessing placement: Placement) {
         self.init(layout: placement.layout)
-        for index in 0..<placement.layout.count {
-            let shard = ShardIndex(index)
+        for shard in placement.layout.shards {
             if let primary = placement.primary(of: shard) { assign(shard, to: primary) } else { unknown.insert(shard) }
         }
     }
@@ -66,8 +65,7 @@ package struct ShardChoice: Hashable, Sendable {
         let former = Self.formerHolders(placement, reports)
         let hasMarks = reports.values.allSatisfy { $0.short != nil }
         let topWeight = reports.values.map(\.weight).max() ?? 0
-        for index in 0..<placement.layout.count {
-            let shard = ShardIndex(index)
+        for shard in placement.layout.shards {
             let replicas = placement.replicas(of: shard)
             let whole = replicas.filter { node in
                 reports[node].map { $0.replica.contains(shard) && $0.synced.contains(shard) } ?? false

@@ -27,13 +27,14 @@ struct PendingSubmission: Sendable {
     static let postponementCount: Int = 5
 
     /// A primary has admitted some of the jobs. The part with the fewest copies counts.
-    mutating func add(new: Int, known: Int, changed: Int, otherLanguage: Int, otherOrigin: Int, copies: Int) {
-        admission.otherLanguage += otherLanguage
-        admission.otherOrigin += otherOrigin
-        admission.new += new
-        admission.known += known
-        admission.changed += changed
-        admission.copies = min(admission.copies, copies)
+    mutating func add(_ answer: AdmitAnswer) {
+        admission.otherLanguage += answer.otherLanguage
+        admission.otherOrigin += answer.otherOrigin
+        admission.new += answer.new
+        admission.known += answer.known
+        admission.changed += answer.changed
+        admission.copies = min(admission.copies, answer.copies)
+        admission.refusal = answer.refusal ?? admission.refusal
     }
 }
 
@@ -48,7 +49,8 @@ struct PendingAdmission: Sendable {
     }
 
     let requester: Requester
-    var admission: Admission
+    /// What was admitted, with the marks that cover it.
+    var answer = AdmitAnswer(number: 0, copies: 0)
     /// Copies that no receipt has come for yet: by replica, the jobs with the outbox entries of their admission. A
     /// receipt for such an entry, or for a later one that has replaced it, says that the replica has the job.
     var owed: [NodeID: [JobKey: Int64]]
@@ -56,9 +58,8 @@ struct PendingAdmission: Sendable {
     /// The replica sets to which the jobs were sent.
     let table: PlacementTable
     let deadline: Instant
-    /// The batch of the admitted jobs and the marks that cover them; none for the result of a second pass.
+    /// The batch of the admitted jobs; nil for the result of a second pass.
     var batch: BatchID?
-    var marks = Inventory()
 
     mutating func note(_ receipt: CopyReceipt, by peer: NodeID) {
         guard let sequence = owed[peer]?[receipt.stamp.key], receipt.sequence >= sequence else { return }

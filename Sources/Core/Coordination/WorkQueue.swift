@@ -125,17 +125,9 @@ struct WorkQueue: Sendable {
 /// Jobs that wait for their backoff, by due time. Bounded: those beyond `Limits.deferredCount` are forgotten here and
 /// found again in the ledger when the queue has been read to its end.
 struct DeferredJobs: Sendable {
-    private struct Due: Hashable, Comparable, Sendable {
-        let instant: Instant
-        let key: JobKey
-        static func < (left: Due, right: Due) -> Bool {
-            left.instant != right.instant ? left.instant < right.instant : left.key < right.key
-        }
-    }
+    private typealias Due = (instant: Instant, key: JobKey)
 
-    /// A deferred job with its due time.
     private struct DeferredJob: Hashable, Sendable {
-        let due: Instant
         let entry: QueueEntry
         let isUnreachable: Bool
         /// The unavailable folder that has its file.
@@ -163,17 +155,16 @@ struct DeferredJobs: Sendable {
             return
         }
         remove(entry.key)
-        byKey[entry.key] = DeferredJob(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
+        byKey[entry.key] = DeferredJob(entry: entry, isUnreachable: isUnreachable, folder: folder)
         if isUnreachable { countUnreachable(at: folder ?? entry.origin, 1) }
-        let next = Due(instant: due, key: entry.key)
+        let next: Due = (due, entry.key)
         let index = order.firstIndex { $0 < next } ?? order.endIndex
         order.insert(next, at: index)
     }
 
     mutating func remove(_ key: JobKey) {
-        guard let found = forget(key) else { return }
-        let entry = Due(instant: found.due, key: key)
-        if let index = order.firstIndex(of: entry) { order.remove(at: index) }
+        guard forget(key) != nil, let index = order.firstIndex(where: { $0.key == key }) else { return }
+        order.remove(at: index)
     }
 
     /// Those whose time has come, earliest first.

@@ -115,7 +115,7 @@ extension Membership {
         remembered.isStale = false
         // The present ones first: they are the likeliest to answer after a restart. Keys are sorted, not whole members.
         let keys = table.entries.lazy.filter { !$0.isSelf && $0.status != .left }
-            .map { (rank: $0.status.isPresent ? 0 : 1, id: $0.id) }.sorted(by: <)
+            .map { (rank: $0.status.isPresent ? 0 : 1, id: $0.id) }.sorted { $0 < $1 }
         let list = keys.prefix(Self.rememberedCount).compactMap { key in
             table[key.id].map { RememberedMember(id: $0.id, name: $0.facts.name, endpoint: $0.facts.endpoint) }
         }

@@ -79,8 +79,6 @@ package struct FleetState: Hashable, Sendable {
         /// Inputs that unfinished submissions have named so far.
         package var receivedCount: UInt64 = 0
         package var deliveredPDFCount: UInt64 = 0
-
-        package init() {}
     }
 
     package var nodes: [Node]

@@ -314,7 +314,7 @@ package struct AdmitRequest: Hashable, Sendable {
 }
 
 package struct AdmitAnswer: Hashable, Sendable {
-    package let number: UInt64
+    package var number: UInt64
     package var new: Int
     package var known: Int
     package var changed: Int

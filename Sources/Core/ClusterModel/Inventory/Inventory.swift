@@ -20,8 +20,6 @@ package struct Inventory: Hashable, Sendable {
     /// Equal for inventories with the same submissions; 0 without any.
     package private(set) var submissionsDigest: UInt64 = 0
 
-    package init() {}
-
     package init(cells: [InventoryCell: CellMarks] = [:], submissions: [SubmissionRecord] = [], horizon: UInt64 = 0) {
         for (cell, marks) in cells { self[cell] = marks }
         for record in submissions { self.submissions[record.id] = record.bounded }

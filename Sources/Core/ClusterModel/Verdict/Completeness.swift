@@ -29,8 +29,6 @@ package enum Completeness: Hashable, Sendable {
         package var activeCount: Int = 0
         package var interruptedCount: Int = 0
 
-        package init() {}
-
         fileprivate func finding(_ things: String) -> Finding {
             activeCount == 0 && interruptedCount > 0
                 ? .refuted("interrupted \(things): \(interruptedCount)", isFinal: true)
