@@ -78,3 +78,8 @@ struct ModelTests {
         #expect(try ledger.divergentCount() == model.divergentCount(), "seed \(seed)")
     }
 }
+
+extension SQLiteLedger {
+    /// Records that have seen two different results in their epoch.
+    func divergentCount() throws -> Int { Int(cache.divergentCount) }
+}

@@ -99,29 +99,19 @@ struct BodyFiles {
     /// Notes that a row that named a file was deleted.
     mutating func doom(_ name: [UInt8]) { doomed.insert(name) }
 
-    /// After a commit: removes the files that lost their rows and that no other row names.
-    mutating func commit(isNamed: ([UInt8]) throws(LedgerError) -> Bool) {
-        remove(doomed, isNamed)
-        (doomed, written) = ([], [])
-    }
-
-    /// After an undone transaction: removes the files that it wrote and that no other row names.
-    mutating func rollback(isNamed: ([UInt8]) throws(LedgerError) -> Bool) {
-        remove(written, isNamed)
-        (doomed, written) = ([], [])
-    }
-
-    private func remove(_ names: Set<[UInt8]>, _ isNamed: ([UInt8]) throws(LedgerError) -> Bool) {
-        for name in names {
+    /// Removes the files that no other row names: after a commit those that lost their rows, and after an undone transaction
+    /// those that it wrote.
+    mutating func endTransaction(isCommitted: Bool, isNamed: ([UInt8]) throws(LedgerError) -> Bool) {
+        defer { (doomed, written) = ([], []) }
+        for name in isCommitted ? doomed : written {
             // What cannot be asked or removed now stays as what a crash leaves: a start after one removes it.
             guard (try? isNamed(name)) == false else { continue }
             unlink(path(of: name))
         }
     }
 
-    /// Removes the files that no row names. Returns how many there were.
-    func sweep(isNamed: ([UInt8]) throws(LedgerError) -> Bool) throws(LedgerError) -> Int {
-        var count = 0
+    /// Removes the files that no row names.
+    func sweep(isNamed: ([UInt8]) throws(LedgerError) -> Bool) throws(LedgerError) {
         for folder in Self.entries(of: path) {
             if folder == Self.unfinished {
                 unlink(path + "/" + folder)
@@ -131,10 +121,9 @@ struct BodyFiles {
                 // Other files are somebody else's, and stay.
                 guard let name = HexText.bytes(folder + file), name.count == Self.nameByteCount, try !isNamed(name)
                 else { continue }
-                if unlink(path(of: name)) == 0 { count += 1 }
+                unlink(path(of: name))
             }
         }
-        return count
     }
 
     private static func entries(of directory: String) -> [String] { (try? Files.names(in: directory)) ?? [] }

@@ -119,15 +119,9 @@ package final class ConfidenceIndex: Sendable {
         self.rate = rate
         let path = DataDirectory.confidencePath(in: reader.directory)
         let next = try reader.resultCounters().next
-        let opened: State
-        do throws(LedgerError) {
-            opened = try Self.open(path, node, nextResult: next)
-        } catch {
-            guard [.corrupt, .other, .invalid].contains(error.kind) else { throw error }
-            SearchFile.remove(path)
-            opened = try Self.open(path, node, nextResult: next)
-        }
-        state = Mutex(opened)
+        state = Mutex(
+            try SearchFile.openOrReplace(path) { () throws(LedgerError) in try Self.open(path, node, nextResult: next) }
+        )
     }
 
     /// Throws `invalid` for an index that is of no use.
@@ -280,7 +274,7 @@ package final class ConfidenceIndex: Sendable {
     package func pages(shards: ShardSet) throws(LedgerError) -> [BatchID: PageTally] {
         let counts = state.withLock { $0.counts.batches }
         guard !counts.isEmpty else { return [:] }
-        let batches = try reader.batchesByRow()
+        let batches = try reader.read { _, names in names.batches.map(\.batch.id) }
         var pages: [BatchID: PageTally] = [:]
         for (row, tallies) in counts where row > 0 && row <= batches.count {
             var sum = PageTally()
@@ -345,23 +339,16 @@ extension LedgerReader {
     /// The ID that the next result will get, and the number of results that have been deleted or superseded.
     fileprivate func resultCounters() throws(LedgerError) -> (next: Int64, gone: Int64) {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")
-            guard try query.step() else { throw LedgerError.corrupt("the table meta lacks next_result") }
-            let next = query.integer(0)
-            return (next, next - 1 - Int64(names.cachedBatches.reduce(0) { $0 + $1.counts.done }))
+            let next = try snapshot.meta("next_result")
+            return (next, next - 1 - Int64(names.batches.reduce(0) { $0 + $1.counts.done }))
         }
     }
 
     /// Those of some results that are there.
     fileprivate func presentResults(of ids: [Int64]) throws(LedgerError) -> Set<Int64> {
         try read { snapshot, _ in
-            let query = try snapshot.prepare("SELECT 1 FROM results WHERE id = ?")
+            let query = try snapshot.cached("SELECT 1 FROM results WHERE id = ?")
             return Set(try ids.filter { try query.with($0).hasRow() })
         }
-    }
-
-    /// Batches by their rows, that of the first row first.
-    fileprivate func batchesByRow() throws(LedgerError) -> [BatchID] {
-        try read { _, names in names.cachedBatches.map(\.batch.id) }
     }
 }

@@ -42,19 +42,13 @@ package final class DataDirectory: Sendable {
     package func unlock() { _ = flock(lockDescriptor, LOCK_UN) }
 
     private static func makeDirectory(_ path: String) throws(LedgerError) {
-        if mkdir(path, 0o700) == 0 { return }
-        switch errno {
-        case EEXIST: return
-        case ENOENT:
-            guard let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
-                throw systemError("make the data directory \(path)")
-            }
+        func make() -> Bool { mkdir(path, 0o700) == 0 || errno == EEXIST }
+        if make() { return }
+        if errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex {
             try makeDirectory(String(path[..<slash]))
-            guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
-                throw systemError("make the data directory \(path)")
-            }
-        default: throw systemError("make the data directory \(path)")
+            if make() { return }
         }
+        throw systemError("make the data directory \(path)")
     }
 
     private static func lock(_ path: String) throws(LedgerError) -> Int32 {

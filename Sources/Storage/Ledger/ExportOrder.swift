@@ -20,56 +20,10 @@ extension LedgerReader {
     package func makeExportOrder(
         _ batch: BatchID, shards: ShardSet? = nil, after: ExportPosition? = nil, order: SourceOrder = .bytes
     ) throws(LedgerError) -> ExportOrder {
-        try ExportOrder(self, batch, shards, after, order)
-    }
-
-    /// The sort keys of those of the batch's next `limit` records that are in `shards` and sort after `after`. Returns
-    /// nil when there are no more records.
-    fileprivate func sortKeys(
-        _ batch: BatchID, _ shards: ShardSet?, _ after: ExportPosition?, _ order: SourceOrder, afterSequence: Int64,
-        limit: Int
-    ) throws(LedgerError) -> (sortKeys: [ExportSortKey], lastSequence: Int64)? {
-        try read { snapshot, names in
-            guard let index = names.index[batch] else { throw LedgerError.invalid("batch \(batch) is not known") }
-            // A whole file sorts as pages 0 to 0, as it does in `PageRange`.
-            let query = try snapshot.prepare(
-                """
-                SELECT source, coalesce(first_page, 0), coalesce(last_page, 0), key, sequence FROM records
-                WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?
-                """)
-            query.with(
-                max(afterSequence, names.cachedBatches[index].firstSequence - 1),
-                names.cachedBatches[index].lastSequence, index + 1, limit)
-            var sortKeys: [ExportSortKey] = []
-            var last: Int64?
-            while try query.step() {
-                last = query.integer(4)
-                guard let key = query.bits(3) else { throw LedgerError.corrupt("a record has a damaged key") }
-                if let shards, !shards.contains(JobKey(key)) { continue }
-                let sortKey = ExportSortKey(
-                    source: order.key(of: query.bytes(0)), firstPage: query.integer(1), lastPage: query.integer(2),
-                    key: key,
-                    sequence: query.integer(4))
-                if let after, !(after < sortKey.position) { continue }
-                sortKeys.append(sortKey)
-            }
-            return last.map { (sortKeys, $0) }
+        guard try read({ _, names in names.batchIndex[batch] != nil }) else {
+            throw .invalid("batch \(batch) is not known")
         }
-    }
-}
-
-/// The fields by which an export sorts a job, and the sequence number of its record.
-private struct ExportSortKey: Sendable {
-    /// As it is sorted.
-    let source: [UInt8]
-    let firstPage: Int64
-    let lastPage: Int64
-    let key: Bits128
-    let sequence: Int64
-
-    var position: ExportPosition {
-        let pages: PageRange = firstPage == 0 ? .all : .pages(first: Int(firstPage), last: Int(lastPage))
-        return ExportPosition(source: SourceReference(bytes: source), pages: pages, key: JobKey(key))
+        return try ExportOrder(self, batch, shards, after, order)
     }
 }
 
@@ -82,8 +36,6 @@ package final class ExportOrder {
     private let connection: SQLConnection
     private let sorted: SQLStatement
     private var isAtEnd = false
-
-    private static let pageCount = 4_000
 
     fileprivate init(
         _ reader: LedgerReader, _ batch: BatchID, _ shards: ShardSet?, _ after: ExportPosition?, _ order: SourceOrder
@@ -105,16 +57,20 @@ package final class ExportOrder {
                 source: SourceReference(bytes: order.key(of: $0.source.bytes)), pages: $0.pages, key: $0.key)
         }
         var count = 0
-        var last: Int64 = 0
-        while let page = try reader.sortKeys(batch, shards, after, order, afterSequence: last, limit: Self.pageCount) {
+        try reader.scan(batch, shards: shards, columns: "source, first_page, last_page") { key, row in
+            let position = ExportPosition(
+                source: SourceReference(bytes: order.key(of: row.bytes(2))),
+                pages: row.isNull(3) ? .all : .pages(first: Int(row.integer(3)), last: Int(row.integer(4))), key: key)
+            if let after, !(after < position) { return nil }
+            // A whole file sorts as pages 0 to 0, as it does in `PageRange`.
+            return (position.source.bytes, row.integer(3), row.integer(4), key.bits, row.integer(0))
+        } take: { (page: [([UInt8], Int64, Int64, Bits128, Int64)]) throws(LedgerError) in
             try connection.transaction { () throws(LedgerError) in
-                for sortKey in page.sortKeys {
-                    try insert.with(sortKey.source, sortKey.firstPage, sortKey.lastPage, sortKey.key, sortKey.sequence)
-                        .run()
+                for (source, first, last, key, sequence) in page {
+                    try insert.with(source, first, last, key, sequence).run()
                 }
             }
-            count += page.sortKeys.count
-            last = page.lastSequence
+            count += page.count
         }
         let columns = "source, first_page, last_page, key"
         try connection.execute("CREATE INDEX sorted ON places(\(columns), sequence)")

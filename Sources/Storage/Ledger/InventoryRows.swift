@@ -11,20 +11,17 @@ import SQLite
 enum InventoryRows {
     /// The `cell` of the row that holds a batch's submissions.
     static let submissionsCell: Int = -1
-    static let holdingsQuery: String = "SELECT cell, cohorts, count, keys FROM holdings WHERE batch = ?"
-    static let inventoryQuery: String = "SELECT cell, checksum, body FROM inventories WHERE batch = ?"
     /// SQLite has no XOR operator.
-    static let addHoldings: String = """
+    private static let addHoldings: String = """
         INSERT INTO holdings(batch, cell, cohorts, count, keys) VALUES (?, ?, ?, ?, ?)
         ON CONFLICT(batch, cell, cohorts) DO UPDATE SET count = count + excluded.count,
             keys = (keys | excluded.keys) & ~(keys & excluded.keys)
         """
 
-    /// Runs a statement of `holdingsQuery`. A row that makes no sense is skipped, which shows as a shortfall.
-    static func holdings(_ query: SQLStatement, batch: Int) throws(LedgerError) -> Holdings {
+    /// A row that makes no sense is skipped, which shows as a shortfall.
+    static func holdings(_ connection: SQLConnection, batch: Int) throws(LedgerError) -> Holdings {
         var holdings = Holdings()
-        query.bind(1, batch + 1)
-        defer { query.reset() }
+        let query = try connection.query("SELECT cell, cohorts, count, keys FROM holdings WHERE batch = ?", [batch + 1])
         while try query.step() {
             guard let cohorts = CohortRange(packed: UInt64(bitPattern: query.integer(1))) else { continue }
             let tally = KeyTally(
@@ -34,11 +31,14 @@ enum InventoryRows {
         return holdings
     }
 
-    /// Runs a statement of `inventoryQuery`. Throws `corrupt` for a row that does not match its checksum.
-    static func inventory(_ query: SQLStatement, batch: Int, layout: ShardLayout) throws(LedgerError) -> Inventory {
+    /// Throws `corrupt` for a row that does not match its checksum.
+    static func inventory(_ connection: SQLConnection, batch: Int, layout: ShardLayout, withMarks: Bool = true)
+        throws(LedgerError) -> Inventory
+    {
         var inventory = Inventory()
-        query.bind(1, batch + 1)
-        defer { query.reset() }
+        let cells: String = withMarks ? "" : " AND cell = \(submissionsCell)"
+        let query = try connection.query(
+            "SELECT cell, checksum, body FROM inventories WHERE batch = ?" + cells, [batch + 1])
         while try query.step() {
             let body = query.bytes(2)
             guard checksum(batch: batch, body: body) == query.integer(1),
@@ -56,17 +56,16 @@ enum InventoryRows {
         return sum.value
     }
 
-    /// Adds changes with a statement of `addHoldings`, in the order of the table.
-    ///
-    /// - Parameter prune: deletes one row if it counts nothing; nil if the changes only add.
-    static func add(
-        _ changes: Holdings, batch: Int, with insert: SQLStatement, prune: SQLStatement? = nil
-    ) throws(LedgerError) {
+    /// Adds changes in the order of the table, and deletes the rows that then count nothing.
+    static func add(_ changes: Holdings, batch: Int, to connection: SQLConnection) throws(LedgerError) {
+        let insert = try connection.cached(addHoldings)
+        let prune = try connection.cached(
+            "DELETE FROM holdings WHERE batch = ? AND cell = ? AND cohorts = ? AND count = 0")
         for (cell, held) in changes.cells.sorted(by: { $0.key < $1.key }) {
             for group in held.groups {
                 let (cohorts, keys) = (Int64(bitPattern: group.cohorts.packed), Int64(bitPattern: group.tally.checksum))
                 try insert.with(batch + 1, cell.rawValue, cohorts, group.tally.count, keys).run()
-                if group.tally.count < 0 { try prune?.with(batch + 1, cell.rawValue, cohorts).run() }
+                if group.tally.count < 0 { try prune.with(batch + 1, cell.rawValue, cohorts).run() }
             }
         }
     }
@@ -76,24 +75,21 @@ enum InventoryRows {
         var counted: [Int: Holdings] = [:]
         let rows = try connection.prepare("SELECT batch, key, first_page FROM records")
         while try rows.step() {
-            guard let key = rows.bits(1).map(JobKey.init) else { throw .corrupt("a record has a damaged key") }
+            let key = try rows.jobKey(1)
             let pages: PageRange = rows.isNull(2) ? .all : .pages(first: 1, last: 1)
             counted[Int(rows.integer(0)) - 1, default: Holdings()].add(
                 KeyTally(key), to: .any, in: InventoryCell(key: key, pages: pages, layout: layout))
         }
-        let insert = try connection.prepare(addHoldings)
-        for (batch, holdings) in counted { try add(holdings, batch: batch, with: insert) }
+        for (batch, holdings) in counted { try add(holdings, batch: batch, to: connection) }
     }
 
     /// Replaces the rows of `holdings` that differ from what was counted. Returns the number of such batches. Call inside
     /// a transaction.
     static func correct(_ counted: [Holdings], _ connection: SQLConnection) throws(LedgerError) -> Int {
-        let query = try connection.prepare(holdingsQuery)
-        let insert = try connection.prepare(addHoldings)
         var count = 0
-        for (batch, expected) in counted.enumerated() where try holdings(query, batch: batch) != expected {
+        for (batch, expected) in counted.enumerated() where try holdings(connection, batch: batch) != expected {
             try connection.execute("DELETE FROM holdings WHERE batch = \(batch + 1)")
-            try add(expected, batch: batch, with: insert)
+            try add(expected, batch: batch, to: connection)
             count += 1
         }
         return count

@@ -21,9 +21,12 @@ struct CachedBatch {
 }
 
 /// A cell of `counts`.
-struct ShardCell: Hashable {
+struct ShardCell: Hashable, Comparable {
     let batch: Int
     let shard: Int
+
+    /// The order of the tables.
+    static func < (left: ShardCell, right: ShardCell) -> Bool { (left.batch, left.shard) < (right.batch, right.shard) }
 }
 
 /// The ledger writer's in-memory copy of the small tables and counters, with the changes that `commit` has to write.
@@ -50,10 +53,6 @@ struct LedgerCache: RowNames {
     /// The same of `parts` and `epochs`.
     var partChanges: ShardSums = ShardSums(.parts)
     var epochChanges: ShardSums = ShardSums(.epochs)
-
-    func batchID(_ row: Int64) -> BatchID? {
-        batches.indices.contains(Int(row - 1)) ? batches[Int(row - 1)].batch.id : nil
-    }
 
     /// Moves one record of a batch from one outcome to another; nil is "not there".
     mutating func count(batch: Int, shard: ShardIndex, from old: Outcome?, to new: Outcome?) {
@@ -86,31 +85,15 @@ struct LedgerCache: RowNames {
 extension LedgerCache {
     /// Reads the small tables.
     init(_ connection: SQLConnection) throws(LedgerError) {
-        let batchRows = try connection.prepare("SELECT \(CachedBatch.columns), id FROM batches ORDER BY id")
-        while try batchRows.step() {
-            let cachedBatch = try CachedBatch(columnsOf: batchRows)
-            guard batchRows.integer(CachedBatch.columnCount) == Int64(batches.count) + 1 else {
-                throw .corrupt("a row of batches is missing")
-            }
-            batchIndex[cachedBatch.batch.id] = batches.count
-            batches.append(cachedBatch)
+        let names = try ReadNames(connection)
+        (batches, batchIndex, languages, nodes) = (names.batches, names.batchIndex, names.languages, names.nodes)
+        for (table, count) in [("batches", batches.count), ("languages", languages.count), ("nodes", nodes.count)] {
+            guard
+                try connection.integer("SELECT count(*) FROM \(table) WHERE id BETWEEN 1 AND \(count)") == Int64(count)
+            else { throw .corrupt("a row of \(table) is missing") }
         }
-        let languageRows = try connection.prepare("SELECT specification, id FROM languages ORDER BY id")
-        while try languageRows.step() {
-            guard languageRows.integer(1) == Int64(languages.count) + 1 else {
-                throw .corrupt("a row of languages is missing")
-            }
-            languageIndex[languageRows.text(0)] = languages.count
-            languages.append(languageRows.text(0))
-        }
-        let nodeRows = try connection.prepare("SELECT node, id FROM nodes ORDER BY id")
-        while try nodeRows.step() {
-            guard let bits = nodeRows.bits(0), nodeRows.integer(1) == Int64(nodes.count) + 1 else {
-                throw .corrupt("a row of nodes is damaged")
-            }
-            nodeIndex[NodeID(bits)] = nodes.count
-            nodes.append(NodeID(bits))
-        }
+        for (index, language) in languages.enumerated() { languageIndex[language] = index }
+        for (index, node) in nodes.enumerated() { nodeIndex[node] = index }
         owedTo = Array(repeating: 0, count: nodes.count)
         let owedRows = try connection.prepare(
             "SELECT target, count(*) FROM outbox INDEXED BY outbox_target GROUP BY target")
@@ -120,17 +103,44 @@ extension LedgerCache {
             }
             owedTo[Int(owedRows.integer(0)) - 1] = Int(owedRows.integer(1))
         }
-        func number(_ name: String) throws(LedgerError) -> Int64 {
-            guard let value = try connection.integer("SELECT value FROM meta WHERE name = '\(name)'") else {
-                throw .corrupt("the table meta lacks \(name)")
-            }
-            return value
-        }
-        nextRecord = try number("next_record")
-        nextResult = try number("next_result")
-        nextOwed = try number("next_owed")
-        divergentCount = try number("divergent")
+        nextRecord = try connection.meta("next_record")
+        nextResult = try connection.meta("next_result")
+        nextOwed = try connection.meta("next_owed")
+        divergentCount = try connection.meta("divergent")
         undeliveredCount = Int(try connection.integer("SELECT count(*) FROM unsunk") ?? 0)
+    }
+
+    /// Writes the counters and next free numbers that have changed since `saved` to the database.
+    mutating func flush(to connection: SQLConnection, since saved: LedgerCache) throws(LedgerError) {
+        for index in batches.indices where batches[index].isChanged {
+            try batches[index].store(row: index + 1, in: connection)
+            batches[index].isChanged = false
+        }
+        let addCounts = try connection.cached(
+            """
+            INSERT INTO counts(batch, shard, pending, failed, cancelled, done) VALUES (?, ?, ?, ?, ?, ?)
+            ON CONFLICT(batch, shard) DO UPDATE SET pending = pending + excluded.pending,
+                failed = failed + excluded.failed, cancelled = cancelled + excluded.cancelled,
+                done = done + excluded.done
+            """)
+        // In the order of the table, so that its pages are visited once.
+        for (cell, change) in shardChanges.sorted(by: { $0.key < $1.key }) {
+            try addCounts.with(cell.batch + 1, cell.shard, change.pending, change.failed, change.cancelled, change.done)
+                .run()
+        }
+        shardChanges.removeAll(keepingCapacity: true)
+        try partChanges.add(to: connection)
+        try epochChanges.add(to: connection)
+        (partChanges, epochChanges) = (ShardSums(.parts), ShardSums(.epochs))
+        func flush(_ name: String, _ value: Int64, _ old: Int64) throws(LedgerError) {
+            if value != old {
+                try connection.cached("UPDATE meta SET value = ? WHERE name = ?").with(value, name).run()
+            }
+        }
+        try flush("next_record", nextRecord, saved.nextRecord)
+        try flush("next_result", nextResult, saved.nextResult)
+        try flush("next_owed", nextOwed, saved.nextOwed)
+        try flush("divergent", divergentCount, saved.divergentCount)
     }
 }
 
@@ -219,8 +229,12 @@ extension CachedBatch {
         return sum.value
     }
 
-    /// Binds the values of `columns`, then the row's number.
-    func bindAll(to statement: SQLStatement, row: Int) {
+    private static let insert =
+        "INSERT OR REPLACE INTO batches(\(columns), id) VALUES (?\(String(repeating: ", ?", count: Int(columnCount))))"
+
+    /// Writes its row of `batches`.
+    func store(row: Int, in connection: SQLConnection) throws(LedgerError) {
+        let statement = try connection.cached(Self.insert)
         let lines: [String] = batch.profile.pairs.map { pair in
             pair.name + "="
                 + String(decoding: pair.value.utf8.map { $0 == 0x0A ? Self.storedLineFeed : $0 }, as: UTF8.self)
@@ -235,6 +249,7 @@ extension CachedBatch {
         if batch.creations.isEmpty { statement.bindNull(20) } else { statement.bind(20, batch.creations.bytes) }
         statement.bind(21, checksum)
         statement.bind(22, row)
+        try statement.run()
     }
 }
 

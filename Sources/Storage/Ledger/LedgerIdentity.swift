@@ -8,17 +8,15 @@ struct LedgerIdentity {
     let boot: UInt64
     let layout: ShardLayout
     let wasClosedCleanly: Bool
+}
 
+extension LedgerIdentity {
     /// Reads `meta`; nil in a ledger whose making was interrupted before it was named.
     init?(_ connection: SQLConnection) throws(LedgerError) {
-        let query = try connection.prepare("SELECT value FROM meta WHERE name = ?").with("node_id")
-        guard try query.step() else { return nil }
-        let bits = query.bits(0)
-        query.reset()
+        let query = try connection.prepare("SELECT value FROM meta WHERE name = 'node_id'")
+        guard let bits = try query.rows({ $0.bits(0) }).first else { return nil }
         func number(_ name: String) throws(LedgerError) -> Int64? {
-            query.bind(1, name)
-            defer { query.reset() }
-            return try query.step() ? query.integer(0) : nil
+            try connection.integer("SELECT value FROM meta WHERE name = '\(name)'")
         }
         guard let bits, let boot = try number("boot"), let exponent = try number("shard_exponent"),
             (0...16).contains(exponent), let clean = try number("clean")
@@ -29,19 +27,15 @@ struct LedgerIdentity {
         wasClosedCleanly = clean != 0
     }
 
-    private init(nodeID: NodeID, layout: ShardLayout) {
-        self.nodeID = nodeID
-        self.layout = layout
-        boot = 0
-        wasClosedCleanly = true
-    }
-
-    static func create(
+    /// - Parameter nodeID: for a ledger that has no identity yet; nil draws one.
+    static func readOrCreate(
         _ connection: SQLConnection, _ layout: ShardLayout, _ nodeID: NodeID?
     ) throws(LedgerError) -> LedgerIdentity {
+        if let known = try LedgerIdentity(connection) { return known }
         var random = SystemRandomNumberGenerator()
         let identity = LedgerIdentity(
-            nodeID: nodeID ?? NodeID(Bits128(high: random.next(), low: random.next())), layout: layout)
+            nodeID: nodeID ?? NodeID(Bits128(high: random.next(), low: random.next())), boot: 0, layout: layout,
+            wasClosedCleanly: true)
         try connection.transaction { () throws(LedgerError) in
             let insert = try connection.prepare("INSERT INTO meta(name, value) VALUES (?, ?)")
             try insert.with("node_id", identity.nodeID.bits).run()
@@ -64,5 +58,14 @@ struct LedgerIdentity {
                 DELETE FROM digests;
                 """)
         }
+    }
+}
+
+extension SQLConnection {
+    /// A number of the table `meta`. Throws `corrupt` if it is missing.
+    func meta(_ name: String) throws(LedgerError) -> Int64 {
+        let values = try query("SELECT value FROM meta WHERE name = ?", [name]).rows { $0.integer(0) }
+        guard let value = values.first else { throw .corrupt("the table meta lacks \(name)") }
+        return value
     }
 }

@@ -29,15 +29,17 @@ enum LedgerIntegrity {
         let cache = try LedgerCache(connection)
         try ShardSums.correctEpochs(connection, layout: layout)
         if case .loaded(let shards) = stored, options.integrityCheck != .everything { return (cache, shards) }
-        let count = try LedgerCount(connection, layout, cache)
-        var repaired = count.differingBatches
+        var count = try LedgerCount(connection, layout, cache)
+        var repaired = try count.differingBatches(connection, from: cache).count
         try connection.transaction { () throws(LedgerError) in
             repaired = max(repaired, try InventoryRows.correct(count.holdings, connection))
         }
-        if repaired > 0 || count.cache.divergentCount != cache.divergentCount {
-            try count.store(connection)
-            opening.events.append(.countersRepaired(batchCount: repaired))
+        guard repaired > 0 || count.cache.divergentCount != cache.divergentCount else { return (cache, count.shards) }
+        try connection.transaction { () throws(LedgerError) in
+            try connection.execute("DELETE FROM counts; DELETE FROM parts")
+            try count.cache.flush(to: connection, since: cache)
         }
+        opening.events.append(.countersRepaired(batchCount: repaired))
         return (count.cache, count.shards)
     }
 
@@ -50,24 +52,21 @@ enum LedgerIntegrity {
 /// Every counter and digest, from one pass over the records, which verifies their checksums too. Counters are derived,
 /// so nothing is lost when they are rewritten.
 private struct LedgerCount {
+    /// Its unwritten changes are the whole of `counts` and `parts`.
     var cache: LedgerCache
     var shards: ShardCounters
     /// By the index of the batch.
     var holdings: [Holdings]
-    /// Batches whose counters were not what was counted.
-    let differingBatches: Int
-    private let cells: [ShardCell: OutcomeCounts]
-    private var parts: ShardSums = ShardSums(.parts)
 
     init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerCache) throws(LedgerError) {
         cache = stored
         shards = ShardCounters(layout: layout)
         holdings = Array(repeating: Holdings(), count: stored.batches.count)
-        var cells: [ShardCell: OutcomeCounts] = [:]
         for index in cache.batches.indices {
             cache.batches[index].counts = OutcomeCounts()
             cache.batches[index].owed = 0
             cache.batches[index].origins = 0
+            cache.batches[index].isChanged = true
         }
         cache.divergentCount = 0
         let rows = try connection.prepare("SELECT \(RecordRow.columns) FROM records ORDER BY sequence")
@@ -79,43 +78,33 @@ private struct LedgerCount {
             guard row.sequence >= cachedBatch.firstSequence, row.sequence <= cachedBatch.lastSequence else {
                 throw .corrupt("record \(row.sequence) is outside of the range of its batch")
             }
-            cache.batches[batch].counts[record.outcome] += 1
-            let cell = ShardCell(batch: batch, shard: layout.shard(of: record.key).rawValue)
-            cells[cell, default: OutcomeCounts()][record.outcome] += 1
+            let shard = layout.shard(of: record.key)
+            cache.count(batch: batch, shard: shard, from: nil, to: record.outcome)
             if row.isDivergent { cache.divergentCount += 1 }
             shards.add(record)
-            parts.replace(nil, with: record, in: cell)
+            cache.partChanges.replace(nil, with: record, in: ShardCell(batch: batch, shard: shard.rawValue))
             holdings[batch].replace(nil, with: record, layout: layout)
         }
         let owed = try connection.prepare(
             "SELECT r.batch, count(*) FROM outbox o JOIN records r ON r.sequence = o.record GROUP BY r.batch")
         while try owed.step() {
-            if let batch = Self.index(owed.integer(0), cache) { cache.batches[batch].owed = Int(owed.integer(1)) }
+            if let batch = cache.index(ofBatchRow: owed.integer(0)) { cache.batches[batch].owed = Int(owed.integer(1)) }
         }
         let origins = try connection.prepare("SELECT batch, count(*) FROM origins GROUP BY batch")
         while try origins.step() {
-            if let batch = Self.index(origins.integer(0), cache) {
-                cache.batches[batch].origins = Int(origins.integer(1))
-            }
+            guard let batch = cache.index(ofBatchRow: origins.integer(0)) else { continue }
+            cache.batches[batch].origins = Int(origins.integer(1))
         }
-        self.cells = cells
-        differingBatches = try Self.differences(connection, cells, cache, stored)
-            .union(parts.batches(differingFrom: ShardSums(.parts, storedIn: connection))).count
     }
 
-    private static func index(_ row: Int64, _ cache: LedgerCache) -> Int? {
-        cache.batches.indices.contains(Int(row) - 1) ? Int(row) - 1 : nil
-    }
-
-    private static func differences(
-        _ connection: SQLConnection, _ cells: [ShardCell: OutcomeCounts], _ counted: LedgerCache, _ stored: LedgerCache
-    ) throws(LedgerError) -> Set<Int> {
-        var differing = Set<Int>()
-        for (index, (left, right)) in zip(counted.batches, stored.batches).enumerated()
+    /// Batches whose counters were not what was counted.
+    func differingBatches(_ connection: SQLConnection, from stored: LedgerCache) throws(LedgerError) -> Set<Int> {
+        var differing = cache.partChanges.batches(differingFrom: try ShardSums(.parts, storedIn: connection))
+        for (index, (left, right)) in zip(cache.batches, stored.batches).enumerated()
         where left.counts != right.counts || left.owed != right.owed || left.origins != right.origins {
             differing.insert(index)
         }
-        var missing = cells
+        var missing = cache.shardChanges
         let rows = try connection.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
         while try rows.step() {
             let cell = ShardCell(batch: Int(rows.integer(0)) - 1, shard: Int(rows.integer(1)))
@@ -124,31 +113,5 @@ private struct LedgerCount {
         }
         for cell in missing.keys { differing.insert(cell.batch) }
         return differing
-    }
-
-    /// Writes the counters in place of those that are there.
-    func store(_ connection: SQLConnection) throws(LedgerError) {
-        try connection.transaction { () throws(LedgerError) in
-            try connection.execute("DELETE FROM counts; DELETE FROM parts")
-            try parts.add(to: connection)
-            let insert = try connection.prepare(
-                "INSERT INTO counts(batch, shard, pending, failed, cancelled, done) VALUES (?, ?, ?, ?, ?, ?)")
-            for (cell, counts) in cells.sorted(by: { ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard) }) {
-                try insert.with(
-                    cell.batch + 1, cell.shard, counts.pending, counts.failed, counts.cancelled, counts.done
-                ).run()
-            }
-            let update = try connection.prepare(
-                """
-                UPDATE batches SET pending = ?, failed = ?, cancelled = ?, done = ?, owed = ?, origins = ? WHERE id = ?
-                """)
-            for (index, cachedBatch) in cache.batches.enumerated() {
-                let (counts, owed, origins) = (cachedBatch.counts, cachedBatch.owed, cachedBatch.origins)
-                try update.with(counts.pending, counts.failed, counts.cancelled, counts.done, owed, origins, index + 1)
-                    .run()
-            }
-            let divergent = try connection.prepare("UPDATE meta SET value = ? WHERE name = 'divergent'")
-            try divergent.with(cache.divergentCount).run()
-        }
     }
 }

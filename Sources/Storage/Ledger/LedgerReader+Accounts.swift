@@ -37,14 +37,11 @@ extension LedgerReader {
     /// What a batch must contain, as far as this node knows. Empty for a batch that is unknown or removed.
     package func inventory(of batch: BatchID) throws(LedgerError) -> Inventory {
         try read { snapshot, names in
-            guard let index = names.index[batch] else { return Inventory() }
-            let shards = try snapshot.prepare("SELECT value FROM meta WHERE name = 'shard_exponent'")
-            guard try shards.step(), (0...16).contains(shards.integer(0)) else {
+            guard let index = names.batchIndex[batch] else { return Inventory() }
+            guard case let exponent = Int(try snapshot.meta("shard_exponent")), (0...16).contains(exponent) else {
                 throw LedgerError.corrupt("the table meta lacks the number of shards")
             }
-            return try InventoryRows.inventory(
-                snapshot.prepare(InventoryRows.inventoryQuery), batch: index,
-                layout: ShardLayout(exponent: Int(shards.integer(0))))
+            return try InventoryRows.inventory(snapshot, batch: index, layout: ShardLayout(exponent: exponent))
         }
     }
 
@@ -54,31 +51,31 @@ extension LedgerReader {
             let versions: [Int: Int64] = try snapshot.inventoryVersions()
             var accounts: [BatchID: BatchAccount] = [:]
             var short = ShardSet(layout: shards.layout)
-            for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
+            for (index, cachedBatch) in names.batches.enumerated() where !cachedBatch.batch.isRemoved {
                 let version = versions[index] ?? 0
                 var entry = accountCache.entries.withLock { $0[index] }
                 if entry?.version != version || entry?.asked != shards {
-                    let fresh = try Self.account(
+                    entry = try Self.account(
                         of: cachedBatch.batch.id, index: index, version: version, shards: shards, snapshot)
-                    accountCache.entries.withLock { $0[index] = fresh }
-                    entry = fresh
+                    accountCache.entries.withLock { [entry] in $0[index] = entry }
                 }
                 guard let entry else { continue }
                 accounts[cachedBatch.batch.id] = entry.account
                 short.formUnion(entry.short)
             }
             let isAll = shards.count == shards.layout.count
-            let totals = isAll ? try Self.totals(snapshot, names) : try Self.totals(snapshot, names, shards: shards)
-            let parts = try ShardSums.sums(snapshot.prepare(ShardSums.Table.parts.query), in: shards)
-            let epochs = try ShardSums.sums(snapshot.prepare(ShardSums.Table.epochs.query), in: shards)
+            let counts = isAll ? names.batches.map(\.counts) : try Self.counts(snapshot, names, shards: shards)
+            let totals = try Self.totals(snapshot, names, counts: counts)
+            let parts = try ShardSums.sums(snapshot.cached(ShardSums.Table.parts.query), in: shards)
+            let epochs = try ShardSums.sums(snapshot.cached(ShardSums.Table.epochs.query), in: shards)
             var files: [BatchID: Int] = [:]
             for entry in totals.batches where !entry.batch.isRemoved {
-                let partCount = names.index[entry.batch.id].flatMap { parts[$0] } ?? 0
+                let partCount = names.batchIndex[entry.batch.id].flatMap { parts[$0] } ?? 0
                 files[entry.batch.id] = max(0, entry.counts.total &- partCount)
             }
             return LedgerAccounts(
                 totals: totals, accounts: accounts, short: short, files: files,
-                epochs: names.index.mapValues { epochs[$0] ?? 0 })
+                epochs: names.batchIndex.mapValues { epochs[$0] ?? 0 })
         }
     }
 
@@ -90,11 +87,10 @@ extension LedgerReader {
     }
 
     private static func account(
-        of batch: BatchID, index: Int, version: Int64, shards: ShardSet, _ snapshot: ReadSnapshot
+        of batch: BatchID, index: Int, version: Int64, shards: ShardSet, _ snapshot: SQLConnection
     ) throws(LedgerError) -> AccountCache.Entry {
-        let inventory = try InventoryRows.inventory(
-            snapshot.prepare(InventoryRows.inventoryQuery), batch: index, layout: shards.layout)
-        let holdings = try InventoryRows.holdings(snapshot.prepare(InventoryRows.holdingsQuery), batch: index)
+        let inventory = try InventoryRows.inventory(snapshot, batch: index, layout: shards.layout)
+        let holdings = try InventoryRows.holdings(snapshot, batch: index)
         var short = ShardSet(layout: shards.layout)
         let account = BatchAccount(inventory: inventory, holdings: holdings, asked: shards, short: &short)
         let submissions = inventory.orderedSubmissions.map { record in
@@ -109,10 +105,10 @@ extension LedgerReader {
     }
 }
 
-extension ReadSnapshot {
+extension SQLConnection {
     /// By the index of the batch; none for a batch whose inventory has never changed.
     func inventoryVersions() throws(LedgerError) -> [Int: Int64] {
-        let query = try prepare("SELECT batch, version FROM inventory_versions")
+        let query = try cached("SELECT batch, version FROM inventory_versions")
         return Dictionary(try query.rows { (Int($0.integer(0)) - 1, $0.integer(1)) }) { $1 }
     }
 }

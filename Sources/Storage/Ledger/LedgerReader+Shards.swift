@@ -4,13 +4,13 @@ import ClusterModel
 import SQLite
 
 extension LedgerReader {
-    /// Counters of all batches, of records in some shards only; `owed` counts all outbox entries of this node.
+    /// The counters of each batch by its index, of records in some shards only.
     /// Takes time with the number of batches and shards, not of records.
-    static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames, shards: ShardSet) throws(LedgerError)
-        -> LedgerTotals
+    static func counts(_ snapshot: SQLConnection, _ names: ReadNames, shards: ShardSet) throws(LedgerError)
+        -> [OutcomeCounts]
     {
-        var counts = Array(repeating: OutcomeCounts(), count: names.cachedBatches.count)
-        let query = try snapshot.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
+        var counts = Array(repeating: OutcomeCounts(), count: names.batches.count)
+        let query = try snapshot.cached("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
         while try query.step() {
             let batch = Int(query.integer(0)) - 1
             let shard = Int(query.integer(1))
@@ -20,26 +20,19 @@ extension LedgerReader {
             guard shards.contains(ShardIndex(shard)) else { continue }
             counts[batch] += OutcomeCounts(columnsOf: query, from: 2)
         }
-        let all = try totals(snapshot, names)
-        return LedgerTotals(
-            batches: all.batches.map { entry in
-                let inShards = names.index[entry.batch.id].map { counts[$0] } ?? OutcomeCounts()
-                return BatchTotals(batch: entry.batch, counts: inShards, owed: entry.owed)
-            },
-            divergentCount: all.divergentCount)
+        return counts
     }
 
     /// The sequence numbers of a batch's jobs that `damaged` counts, ascending. Time and memory grow with their number.
     package func damagedPositions(batch: BatchID, shards: ShardSet) throws(LedgerError) -> [Int64] {
         try read { snapshot, names in
-            guard let index = names.index[batch] else { return [] }
-            let query = try snapshot.prepare(
+            guard let index = names.batchIndex[batch] else { return [] }
+            let query = try snapshot.cached(
                 "SELECT sequence, key FROM records WHERE \(Schema.isDamaged) AND batch = ?")
             query.bind(1, index + 1)
             var positions: [Int64] = []
             while try query.step() {
-                guard let key = query.bits(1) else { throw LedgerError.corrupt("a record has a damaged key") }
-                if shards.contains(JobKey(key)) { positions.append(query.integer(0)) }
+                if shards.contains(try query.jobKey(1)) { positions.append(query.integer(0)) }
             }
             return positions.sorted()
         }
@@ -48,7 +41,7 @@ extension LedgerReader {
     /// By batch, the jobs in some shards that are done although something of their pages is damaged. Takes time with their number.
     package func damaged(shards: ShardSet) throws(LedgerError) -> [BatchID: Int] {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT batch, key FROM records WHERE \(Schema.isDamaged)")
+            let query = try snapshot.cached("SELECT batch, key FROM records WHERE \(Schema.isDamaged)")
             var counts: [BatchID: Int] = [:]
             while try query.step() {
                 guard let batch = names.batchID(query.integer(0)), let key = query.bits(1) else {
@@ -65,16 +58,11 @@ extension LedgerReader {
     /// Takes time with the number of those entries; none is read where all targets are named.
     package func owed(beside present: Set<NodeID>) throws(LedgerError) -> [BatchID: Int] {
         try read { snapshot, names in
-            let targets = try snapshot.prepare("SELECT DISTINCT target FROM outbox")
-            var absent: [Int64] = []
-            while try targets.step() {
-                let row = targets.integer(0)
-                guard let node = names.node(row) else { throw LedgerError.corrupt("a row of the outbox is damaged") }
-                if !present.contains(node) { absent.append(row) }
-            }
             var owed: [BatchID: Int] = [:]
-            for target in absent {
-                let query = try snapshot.prepare(
+            for target in try snapshot.cached("SELECT DISTINCT target FROM outbox").rows({ $0.integer(0) }) {
+                guard let node = names.node(target) else { throw LedgerError.corrupt("a row of the outbox is damaged") }
+                if present.contains(node) { continue }
+                let query = try snapshot.cached(
                     """
                     SELECT r.batch, count(*) FROM outbox o INDEXED BY outbox_target
                     CROSS JOIN records r ON r.sequence = o.record WHERE o.target = ? GROUP BY r.batch
@@ -97,19 +85,20 @@ extension LedgerReader {
         withFilesOn node: NodeID, excluding excluded: Set<BatchID>, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         try read { snapshot, names in
-            let cachedBatches = names.cachedBatches.filter {
+            let cachedBatches = names.batches.filter {
                 !$0.batch.isRemoved && $0.counts.total > 0 && !excluded.contains($0.batch.id)
             }
-            guard limit > 0, let row = names.row(of: node), let first = cachedBatches.map(\.firstSequence).min(),
+            guard limit > 0, let index = names.nodes.firstIndex(of: node),
+                let first = cachedBatches.map(\.firstSequence).min(),
                 let last = cachedBatches.map(\.lastSequence).max()
             else { return [] }
             // A path begins with a slash, which is 0x2F.
-            let query = try snapshot.prepare(
+            let query = try snapshot.cached(
                 """
                 SELECT \(RecordRow.columns) FROM records
                 WHERE sequence > ? AND sequence <= ? AND origin = ? AND substr(source, 1, 1) = x'2F' ORDER BY sequence
                 """)
-            query.with(max(afterSequence, first - 1), last, row)
+            query.with(max(afterSequence, first - 1), last, index + 1)
             let wanted = Set(cachedBatches.map(\.batch.id))
             var found: [(sequence: Int64, record: Record)] = []
             while found.count < limit, try query.step() {
@@ -122,28 +111,20 @@ extension LedgerReader {
 
     /// Whether a key was noted by `noteOrigin` or `drop`, of a batch that is not removed.
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
-        try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT batch FROM origins WHERE key = ?").with(key.bits)
-            guard try query.step() else { return false }
-            guard names.cachedBatches.indices.contains(Int(query.integer(0)) - 1) else {
-                throw LedgerError.corrupt("a row of origins is damaged")
-            }
-            return !names.cachedBatches[Int(query.integer(0)) - 1].batch.isRemoved
-        }
+        try read { snapshot, names in try names.isOrigin(of: key, in: snapshot) }
     }
 
     /// Keys noted by `noteOrigin` or `drop`, in order, after the given one (nil: from the first); none of removed
     /// batches.
     package func origins(after key: JobKey?, limit: Int) throws(LedgerError) -> [(key: JobKey, batch: BatchID)] {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT key, batch FROM origins WHERE key > ? ORDER BY key")
+            let query = try snapshot.cached("SELECT key, batch FROM origins WHERE key > ? ORDER BY key")
             query.bind(1, key?.bits.bytes ?? [])
             var found: [(key: JobKey, batch: BatchID)] = []
             while found.count < limit, try query.step() {
-                guard let bits = query.bits(0), names.cachedBatches.indices.contains(Int(query.integer(1)) - 1) else {
+                guard let bits = query.bits(0), let batch = names.batch(query.integer(1)) else {
                     throw LedgerError.corrupt("a row of origins is damaged")
                 }
-                let batch = names.cachedBatches[Int(query.integer(1)) - 1].batch
                 if !batch.isRemoved { found.append((JobKey(bits), batch.id)) }
             }
             return found

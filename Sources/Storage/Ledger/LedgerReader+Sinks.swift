@@ -16,7 +16,7 @@ extension LedgerReader {
     package func sinkBatches() throws(LedgerError) -> [SinkBatch] {
         try read { snapshot, names in
             let versions: [Int: Int64] = try snapshot.inventoryVersions()
-            return names.cachedBatches.enumerated().filter { $1.batch.sink != nil && !$1.batch.isRemoved }.map {
+            return names.batches.enumerated().filter { $1.batch.sink != nil && !$1.batch.isRemoved }.map {
                 SinkBatch(batch: $1.batch, version: versions[$0] ?? 0, hasPending: $1.counts.pending > 0)
             }
         }
@@ -26,18 +26,14 @@ extension LedgerReader {
     /// the next result still has its text. Reads no body.
     func lastDeliveredResult(after id: Int64, limit: Int) throws(LedgerError) -> Int64? {
         try read { snapshot, names in
-            let query = try snapshot.prepare(
+            let query = try snapshot.cached(
                 """
                 SELECT s.id, r.batch, EXISTS (SELECT 1 FROM unsunk WHERE record = s.sequence)
                 FROM results s CROSS JOIN records r ON r.sequence = s.sequence WHERE s.id > ? ORDER BY s.id LIMIT ?
                 """)
             query.with(id, limit)
             var last: Int64?
-            while try query.step(), query.integer(2) == 0 {
-                let batch = Int(query.integer(1)) - 1
-                guard names.cachedBatches.indices.contains(batch), names.cachedBatches[batch].batch.sink != nil else {
-                    break
-                }
+            while try query.step(), query.integer(2) == 0, names.batch(query.integer(1))?.sink != nil {
                 last = query.integer(0)
             }
             return last
@@ -48,27 +44,27 @@ extension LedgerReader {
     /// grows with the number of undelivered records: a few ms for 100,000.
     package func undelivered(shards: ShardSet) throws(LedgerError) -> [UndeliveredBatch] {
         try read { snapshot, names in
-            let query = try snapshot.prepare(
+            let query = try snapshot.cached(
                 "SELECT batch, shard, count(*), min(record) FROM unsunk GROUP BY batch, shard")
             var waiting: [Int: [UndeliveredBatch.Shard]] = [:]
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
-                guard names.cachedBatches.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
+                guard names.batches.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
                     throw LedgerError.corrupt("a row of unsunk names a batch or shard that does not exist")
                 }
                 guard shards.contains(ShardIndex(shard)) else { continue }
                 waiting[batch, default: []].append(
                     UndeliveredBatch.Shard(ShardIndex(shard), count: Int(query.integer(2)), oldest: query.integer(3)))
             }
-            let pending = try snapshot.prepare("SELECT shard FROM counts WHERE batch = ? AND pending > 0")
+            let pending = try snapshot.cached("SELECT shard FROM counts WHERE batch = ? AND pending > 0")
             var found: [UndeliveredBatch] = []
-            for (index, entries) in waiting where !names.cachedBatches[index].batch.isRemoved {
+            for (index, entries) in waiting where !names.batches[index].batch.isRemoved {
                 pending.bind(1, index + 1)
                 var pendingShards = ShardSet(layout: shards.layout)
                 while try pending.step() { pendingShards.insert(ShardIndex(Int(pending.integer(0)))) }
                 found.append(
                     UndeliveredBatch(
-                        batch: names.cachedBatches[index].batch, shards: entries, pendingShards: pendingShards))
+                        batch: names.batches[index].batch, shards: entries, pendingShards: pendingShards))
             }
             return found.sorted { $0.batch.id < $1.batch.id }
         }
@@ -77,7 +73,7 @@ extension LedgerReader {
     /// Those of some records that are here, unchanged and undelivered.
     package func undelivered(among stamps: [RecordStamp]) throws(LedgerError) -> [RecordStamp] {
         try read { snapshot, names in
-            let query = try snapshot.prepare(
+            let query = try snapshot.cached(
                 """
                 SELECT \(RecordRow.columns) FROM records
                 WHERE key = ? AND EXISTS (SELECT 1 FROM unsunk WHERE unsunk.record = records.sequence)
@@ -96,11 +92,11 @@ extension LedgerReader {
         -> [(sequence: Int64, record: Record)]
     {
         try read { snapshot, names in
-            guard let index = names.index[batch] else { return [] }
-            let query = try snapshot.prepare(
+            guard let index = names.batchIndex[batch] else { return [] }
+            let query = try snapshot.cached(
                 "SELECT record, shard FROM unsunk WHERE record > ? AND batch = ? ORDER BY record")
             query.with(afterSequence, index + 1)
-            let row = try snapshot.prepare("SELECT \(RecordRow.columns) FROM records WHERE sequence = ?")
+            let row = try snapshot.cached(RecordRow.bySequence)
             var found: [(sequence: Int64, record: Record)] = []
             while found.count < limit, try query.step() {
                 guard shards.contains(ShardIndex(Int(query.integer(1)))) else { continue }

@@ -19,12 +19,12 @@ extension LedgerReader {
         isWanted: @Sendable (UnsafeRawBufferPointer, BatchID) -> Bool
     ) throws(LedgerError) -> (records: [Record], next: Int64?) {
         try read { snapshot, names in
-            let isAsked = names.cachedBatches.map { cachedBatch in
+            let isAsked = names.batches.map { cachedBatch in
                 !cachedBatch.batch.isRemoved
                     && (batch == nil ? cachedBatch.batch.improves == nil : cachedBatch.batch.id == batch)
                     && (outcome.map { cachedBatch.counts[$0] } ?? cachedBatch.counts.total) > 0
             }
-            let cachedBatches = zip(names.cachedBatches, isAsked).filter { $1 && $0.lastSequence > afterSequence }.map(
+            let cachedBatches = zip(names.batches, isAsked).filter { $1 && $0.lastSequence > afterSequence }.map(
                 \.0)
             guard let first = cachedBatches.map(\.firstSequence).min(),
                 let last = cachedBatches.map(\.lastSequence).max()
@@ -33,7 +33,7 @@ extension LedgerReader {
             }
             let start = max(afterSequence, first - 1)
             let end = min(last, start + Self.sourceScanCount)
-            let query = try snapshot.prepare(
+            let query = try snapshot.cached(
                 """
                 SELECT batch, key, source, sequence FROM records
                 WHERE sequence > ?1 AND sequence <= ?2 AND (?3 IS NULL OR +outcome = ?3)
@@ -41,7 +41,7 @@ extension LedgerReader {
             query.bind(1, start)
             query.bind(2, end)
             query.bind(3, outcome.map { Int64($0.rawValue) })
-            let whole = try snapshot.prepare("SELECT \(RecordRow.columns) FROM records WHERE sequence = ?")
+            let whole = try snapshot.cached(RecordRow.bySequence)
             var records: [Record] = []
             while try query.step() {
                 let index = Int(query.integer(0)) - 1
@@ -49,11 +49,9 @@ extension LedgerReader {
                     throw LedgerError.corrupt("record \(query.integer(3)) has a damaged batch or key")
                 }
                 guard isAsked[index], shards.contains(JobKey(key)),
-                    query.withBytes(2, { isWanted($0, names.cachedBatches[index].batch.id) })
+                    query.withBytes(2, { isWanted($0, names.batches[index].batch.id) })
                 else { continue }
-                whole.bind(1, query.integer(3))
-                if try whole.step() { records.append(try RecordRow(columnsOf: whole, names: names).record) }
-                whole.reset()
+                records += try names.records(of: whole.with(query.integer(3))).map(\.record)
             }
             return (records, end < last ? end : nil)
         }

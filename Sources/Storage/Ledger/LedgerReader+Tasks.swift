@@ -40,10 +40,8 @@ extension LedgerReader {
     /// The submissions of a batch's inventory, without the cost of reading its marks.
     package func submissions(of batch: BatchID, layout: ShardLayout) throws(LedgerError) -> [UInt64: SubmissionRecord] {
         try read { snapshot, names in
-            guard let index = names.index[batch] else { return [:] }
-            let row = try snapshot.prepare(
-                InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
-            return try InventoryRows.inventory(row, batch: index, layout: layout).submissions
+            guard let index = names.batchIndex[batch] else { return [:] }
+            return try InventoryRows.inventory(snapshot, batch: index, layout: layout, withMarks: false).submissions
         }
     }
 
@@ -52,15 +50,14 @@ extension LedgerReader {
         try read { snapshot, names in
             let versions: [Int: Int64] = try snapshot.inventoryVersions()
             var tasks = OpenTasks()
-            for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
+            for (index, cachedBatch) in names.batches.enumerated() where !cachedBatch.batch.isRemoved {
                 guard let version = versions[index] else { continue }
                 if let known = earlier.entries[cachedBatch.batch.id], known.version == version {
                     tasks.entries[cachedBatch.batch.id] = known
                     continue
                 }
-                let row = try snapshot.prepare(
-                    InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
-                let records = try InventoryRows.inventory(row, batch: index, layout: layout).orderedSubmissions
+                let records = try InventoryRows.inventory(snapshot, batch: index, layout: layout, withMarks: false)
+                    .orderedSubmissions
                 tasks.entries[cachedBatch.batch.id] = OpenTasks.Entry(
                     version: version, records: records.filter { $0.state == .open && $0.kind != .client },
                     webhooks: records.filter(\.isDueWebhook))

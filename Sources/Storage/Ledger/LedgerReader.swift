@@ -43,6 +43,7 @@ package struct ReadResult: Hashable, Sendable {
 /// Read access to the ledger of a data directory, from any thread. Calls block: not for the cooperative pool.
 package final class LedgerReader: Sendable {
     private static let connectionCount: Int = 3
+    private static let scanPageCount: Int = 4_000
 
     let directory: String
     let bodies: BodyFiles
@@ -67,7 +68,7 @@ package final class LedgerReader: Sendable {
     /// A row of the past may name a file that the writer has removed meanwhile. So what seems damaged is read once more, as
     /// it is then: damage stays.
     func read<Value: Sendable>(
-        _ body: @Sendable (ReadSnapshot, ReadNames) throws -> Value
+        _ body: @Sendable (SQLConnection, ReadNames) throws -> Value
     ) throws(LedgerError) -> Value {
         do throws(LedgerError) {
             return try readOnce(body)
@@ -83,35 +84,36 @@ package final class LedgerReader: Sendable {
     }
 
     private func readOnce<Value: Sendable>(
-        _ body: @Sendable (ReadSnapshot, ReadNames) throws -> Value
+        _ body: @Sendable (SQLConnection, ReadNames) throws -> Value
     ) throws(LedgerError) -> Value {
         try pool.read { connection throws(LedgerError) in
-            let snapshot = ReadSnapshot(connection: connection)
-            let names = Result { () throws(LedgerError) in try ReadNames(snapshot) }
+            let names = Result { () throws(LedgerError) in try ReadNames(connection) }
             do {
-                return try body(snapshot, names.mapError(\.structural).get())
+                return try body(connection, names.mapError(\.structural).get())
             } catch {
-                throw LedgerError(reading: error)
+                throw error as? LedgerError ?? LedgerError(.other, "the ledger cannot be read: \(error)")
             }
         }
     }
 
     /// Counters of all batches.
     package func totals() throws(LedgerError) -> LedgerTotals {
-        try read { snapshot, names in try Self.totals(snapshot, names) }
+        try read { snapshot, names in try Self.totals(snapshot, names, counts: names.batches.map(\.counts)) }
     }
 
-    static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames) throws(LedgerError) -> LedgerTotals {
-        let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'divergent'")
-        return LedgerTotals(
-            batches: names.cachedBatches.map { BatchTotals(batch: $0.batch, counts: $0.counts, owed: $0.owed) }
+    /// - Parameter counts: those to report for each batch, by its index.
+    static func totals(_ snapshot: SQLConnection, _ names: ReadNames, counts: [OutcomeCounts]) throws(LedgerError)
+        -> LedgerTotals
+    {
+        LedgerTotals(
+            batches: zip(names.batches, counts).map { BatchTotals(batch: $0.batch, counts: $1, owed: $0.owed) }
                 .sorted { $0.batch.id < $1.batch.id },
-            divergentCount: try query.step() ? Int(query.integer(0)) : 0)
+            divergentCount: Int(try snapshot.meta("divergent")))
     }
 
     /// All batches, tombstones included, by id.
     package func batches() throws(LedgerError) -> [Batch] {
-        try read { _, names in names.cachedBatches.map(\.batch).sorted { $0.id < $1.id } }
+        try read { _, names in names.batches.map(\.batch).sorted { $0.id < $1.id } }
     }
 
     /// A job with its result, nil if it is not here.
@@ -122,7 +124,7 @@ package final class LedgerReader: Sendable {
     /// Those of the keys whose jobs are here. Decodes no record and no result.
     package func known(_ keys: [JobKey]) throws(LedgerError) -> [JobKey] {
         try read { snapshot, _ in
-            let query = try snapshot.prepare("SELECT 1 FROM records WHERE key = ?")
+            let query = try snapshot.cached("SELECT 1 FROM records WHERE key = ?")
             return try keys.filter { try query.with($0.bits).hasRow() }
         }
     }
@@ -139,22 +141,43 @@ package final class LedgerReader: Sendable {
         batch: BatchID, outcome: Outcome?, afterSequence: Int64, limit: Int, shards: ShardSet? = nil
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         try read { snapshot, names in
-            guard limit > 0, let index = names.index[batch] else { return [] }
-            let listing = RecordListing(outcome)
-            let statement = try snapshot.prepare(listing.walk.text)
-            guard
-                listing.bind(
-                    statement, batchRow: Int64(index + 1), cachedBatch: names.cachedBatches[index],
-                    afterSequence: afterSequence,
-                    limit: shards == nil ? limit : .max)
-            else { return [] }
-            var found: [(sequence: Int64, record: Record)] = []
-            while found.count < limit, try statement.step() {
-                let row = try RecordRow(columnsOf: statement, names: names)
-                if let shards, !shards.contains(row.record.key) { continue }
-                found.append((row.sequence, row.record))
+            try names.records(
+                of: batch, outcome: outcome, after: afterSequence, limit: limit, shards: shards, in: snapshot)
+        }
+    }
+
+    /// Reads some columns of all records of a batch in some shards (nil: all), in order of arrival and in short read
+    /// transactions.
+    ///
+    /// - Parameters:
+    ///   - columns: follow the sequence and the key in each row.
+    ///   - select: returns nil to leave a record out.
+    ///   - take: gets what was selected of each page.
+    func scan<Row: Sendable>(
+        _ batch: BatchID, shards: ShardSet?, columns: String, select: @Sendable (JobKey, SQLStatement) -> Row?,
+        take: ([Row]) throws(LedgerError) -> Void
+    ) throws(LedgerError) {
+        var position: Int64? = 0
+        while let after = position {
+            let page: (rows: [Row], last: Int64?) = try read { snapshot, names in
+                guard let index = names.batchIndex[batch] else { return ([], nil) }
+                let query = try snapshot.cached(
+                    """
+                    SELECT sequence, key, \(columns) FROM records
+                    WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT \(Self.scanPageCount)
+                    """)
+                query.with(
+                    max(after, names.batches[index].firstSequence - 1), names.batches[index].lastSequence, index + 1)
+                var page: (rows: [Row], last: Int64?) = ([], nil)
+                while try query.step() {
+                    page.last = query.integer(0)
+                    let key = try query.jobKey(1)
+                    if shards?.contains(key) ?? true, let row = select(key, query) { page.rows.append(row) }
+                }
+                return page
             }
-            return found
+            try take(page.rows)
+            position = page.last
         }
     }
 
@@ -165,7 +188,7 @@ package final class LedgerReader: Sendable {
         id: Int64, limit: Int, byteLimit: Int = .max
     ) throws(LedgerError) -> [ReadResult] {
         try read { snapshot, names in
-            let query = try snapshot.prepare(Self.resultSelection + " WHERE s.id > ? ORDER BY s.id LIMIT ?")
+            let query = try snapshot.cached(Self.resultSelection + " WHERE s.id > ? ORDER BY s.id LIMIT ?")
             query.with(id, limit)
             var found: [ReadResult] = []
             var byteCount = 0
@@ -181,7 +204,7 @@ package final class LedgerReader: Sendable {
     /// The results with these ids, in the given order; those that were superseded or are gone are left out.
     func results(ids: [Int64]) throws(LedgerError) -> [ReadResult] {
         try read { snapshot, names in
-            let query = try snapshot.prepare(Self.resultSelection + " AND r.result = s.id WHERE s.id = ?")
+            let query = try snapshot.cached(Self.resultSelection + " AND r.result = s.id WHERE s.id = ?")
             return try ids.compactMap { id in
                 defer { query.reset() }
                 return try query.with(id).step() ? ReadResult(columnsOf: query, names: names, bodies: bodies) : nil
@@ -192,7 +215,7 @@ package final class LedgerReader: Sendable {
     /// The id of the result that was stored last, of those that are there; 0 when there is none.
     func lastResultID() throws(LedgerError) -> Int64 {
         try read { snapshot, _ in
-            let query = try snapshot.prepare("SELECT max(id) FROM results")
+            let query = try snapshot.cached("SELECT max(id) FROM results")
             return try query.step() ? query.integer(0) : 0
         }
     }
@@ -201,8 +224,8 @@ package final class LedgerReader: Sendable {
     /// their first batches once more.
     func liveBatchRows(_ batch: BatchID?) throws(LedgerError) -> [Int64] {
         try read { _, names in
-            names.cachedBatches.indices.filter { index in
-                let found = names.cachedBatches[index].batch
+            names.batches.indices.filter { index in
+                let found = names.batches[index].batch
                 return !found.isRemoved && (batch == nil ? found.improves == nil : found.id == batch)
             }.map { Int64($0 + 1) }
         }
@@ -218,7 +241,7 @@ package final class LedgerReader: Sendable {
         -> [ReadRecord]
     {
         try read { snapshot, names in
-            let query = try snapshot.prepare(Self.selection + " WHERE \(column) = ?")
+            let query = try snapshot.cached(Self.selection + " WHERE \(column) = ?")
             return try values.compactMap { value in
                 defer { query.reset() }
                 return try query.with(value).step() ? ReadRecord(columnsOf: query, names: names, bodies: bodies) : nil
@@ -259,48 +282,5 @@ extension ReadRecord {
         }
         guard !row.isNull(RecordRow.columnCount) else { throw .corrupt("job \(record.key) is done without a result") }
         result = try StoredResult(columnsOf: row, from: RecordRow.columnCount, bodies: bodies)
-    }
-}
-
-/// One read transaction.
-struct ReadSnapshot {
-    fileprivate let connection: SQLConnection
-
-    /// See `SQLConnection.cached`.
-    func prepare(_ sql: String) throws(LedgerError) -> SQLStatement { try connection.cached(sql) }
-}
-
-/// The small tables as one read transaction sees them.
-struct ReadNames: RowNames, Sendable {
-    /// All batches, including removed ones. Element `i` is row `i + 1` of the table `batches`.
-    let cachedBatches: [CachedBatch]
-    let index: [BatchID: Int]
-    let languages: [String]
-    let nodes: [NodeID]
-
-    init(_ snapshot: ReadSnapshot) throws(LedgerError) {
-        cachedBatches = try snapshot.prepare("SELECT \(CachedBatch.columns) FROM batches ORDER BY id").rows(
-            CachedBatch.init(columnsOf:))
-        languages = try snapshot.prepare("SELECT specification FROM languages ORDER BY id").rows { $0.text(0) }
-        nodes = try snapshot.prepare("SELECT node FROM nodes ORDER BY id").rows { row throws(LedgerError) in
-            guard let bits = row.bits(0) else { throw .corrupt("a row of nodes is damaged") }
-            return NodeID(bits)
-        }
-        index = Dictionary(
-            zip(cachedBatches.map(\.batch.id), cachedBatches.indices), uniquingKeysWith: { first, _ in first })
-    }
-
-    func batchID(_ row: Int64) -> BatchID? {
-        cachedBatches.indices.contains(Int(row - 1)) ? cachedBatches[Int(row - 1)].batch.id : nil
-    }
-
-    /// The row of `nodes` of a node; nil when nothing names it.
-    func row(of node: NodeID) -> Int64? { nodes.firstIndex(of: node).map { Int64($0 + 1) } }
-}
-
-extension LedgerError {
-    /// An error of a read.
-    init(reading error: any Error) {
-        self = error as? LedgerError ?? LedgerError(.other, "the ledger cannot be read: \(error)")
     }
 }

@@ -1,4 +1,4 @@
-// The writer's statements, compiled once.
+// The writer's frequent statements, compiled once. It runs the others through `SQLConnection.cached`.
 
 import ClusterModel
 import SQLite
@@ -9,16 +9,10 @@ struct LedgerStatements {
     let insertRecord, updateCounters, updateRecord, deleteRecord: SQLStatement
     let resultByKey, insertResult, deleteResult, fileOfResult, resultOfFile: SQLStatement
     let queueFront, queueSame, queueBelow: SQLStatement
-    let listAny, listOne, listEnded: SQLStatement
-    let insertBatch, insertLanguage, insertNode, addCounts, setMeta: SQLStatement
-    let removedRecords: SQLStatement
     let insertOwed, deleteOwed, acknowledgeOwed, deleteOwedRecord, owedTo: SQLStatement
-    let pendingRecipients, stamps, noteOrigin, origin, originsOfBatch, deleteOrigin: SQLStatement
-    let addUndelivered, endedOfBatch, deleteUndelivered, deleteUndeliveredOfBatch, isUndelivered,
-        listUndelivered: SQLStatement
+    let pendingRecipients, stamps, noteOrigin: SQLStatement
+    let addUndelivered, deleteUndelivered, isUndelivered, listUndelivered: SQLStatement
     let replaceResult: SQLStatement
-    let setting, setSetting, settingsBetween, removeSetting: SQLStatement
-    let inventories: InventoryStatements
 
     init(_ connection: SQLConnection) throws(LedgerError) {
         func prepare(_ sql: String) throws(LedgerError) -> SQLStatement { try connection.prepare(sql) }
@@ -26,29 +20,19 @@ struct LedgerStatements {
         let columns = RecordRow.columns
         begin = try prepare("BEGIN IMMEDIATE")
         commit = try prepare("COMMIT")
-        inventories = try InventoryStatements(connection)
 
         recordByKey = try prepare("SELECT \(columns) FROM records WHERE key = ?")
-        recordBySequence = try prepare("SELECT \(columns) FROM records WHERE sequence = ?")
+        recordBySequence = try prepare(RecordRow.bySequence)
         insertRecord = try prepare("INSERT INTO records(\(columns)) VALUES (\(marks(RecordRow.columnCount)))")
+        let unindexed = """
+            epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
+            result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
+            language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24,
+            signed_url = ?25, companion = ?26, corrections = ?27
+            """
         // The common claim. It names no column of the queue's indexes, so that they are not touched.
-        updateCounters = try prepare(
-            """
-            UPDATE records SET epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
-                result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
-                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24,
-                signed_url = ?25, companion = ?26, corrections = ?27
-            WHERE sequence = ?1
-            """)
-        updateRecord = try prepare(
-            """
-            UPDATE records SET priority = ?7, outcome = ?11,
-                epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
-                result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
-                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24,
-                signed_url = ?25, companion = ?26, corrections = ?27
-            WHERE sequence = ?1
-            """)
+        updateCounters = try prepare("UPDATE records SET \(unindexed) WHERE sequence = ?1")
+        updateRecord = try prepare("UPDATE records SET priority = ?7, outcome = ?11, \(unindexed) WHERE sequence = ?1")
         deleteRecord = try prepare("DELETE FROM records WHERE sequence = ?")
         locate = try prepare("SELECT sequence, batch FROM records WHERE key = ?")
 
@@ -67,28 +51,6 @@ struct LedgerStatements {
         queueSame = try prepare("\(queue) AND priority = ? AND sequence > ? ORDER BY sequence LIMIT ?")
         queueBelow = try prepare("\(queue) AND priority < ? ORDER BY priority DESC, sequence LIMIT ?")
 
-        listAny = try prepare(RecordListing.Walk.any.text)
-        listOne = try prepare(RecordListing.Walk.one.text)
-        listEnded = try prepare(RecordListing.Walk.ended.text)
-
-        insertBatch = try prepare(
-            "INSERT OR REPLACE INTO batches(\(CachedBatch.columns), id) VALUES (\(marks(CachedBatch.columnCount + 1)))")
-        insertLanguage = try prepare("INSERT INTO languages(id, specification) VALUES (?, ?)")
-        insertNode = try prepare("INSERT INTO nodes(id, node) VALUES (?, ?)")
-        addCounts = try prepare(
-            """
-            INSERT INTO counts(batch, shard, pending, failed, cancelled, done) VALUES (?, ?, ?, ?, ?, ?)
-            ON CONFLICT(batch, shard) DO UPDATE SET pending = pending + excluded.pending,
-                failed = failed + excluded.failed, cancelled = cancelled + excluded.cancelled,
-                done = done + excluded.done
-            """)
-        setMeta = try prepare("UPDATE meta SET value = ? WHERE name = ?")
-        removedRecords = try prepare(
-            """
-            SELECT \(columns) FROM records
-            WHERE sequence >= ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?
-            """)
-
         insertOwed = try prepare("INSERT INTO outbox(sequence, record, target, checksum) VALUES (?, ?, ?, ?)")
         deleteOwed = try prepare("DELETE FROM outbox WHERE record = ? AND target = ?")
         acknowledgeOwed = try prepare("DELETE FROM outbox WHERE sequence = ? AND record = ? AND target = ?")
@@ -103,17 +65,9 @@ struct LedgerStatements {
 
         stamps = try prepare("SELECT \(columns) FROM records WHERE key >= ? AND key <= ? ORDER BY key LIMIT ?")
         noteOrigin = try prepare("INSERT OR IGNORE INTO origins(key, batch) VALUES (?, ?)")
-        origin = try prepare("SELECT batch FROM origins WHERE key = ?")
-        originsOfBatch = try prepare("SELECT key FROM origins WHERE key > ? AND batch = ? ORDER BY key LIMIT ?")
-        deleteOrigin = try prepare("DELETE FROM origins WHERE key = ?")
 
         addUndelivered = try prepare("INSERT OR IGNORE INTO unsunk(record, batch, shard) VALUES (?, ?, ?)")
-        endedOfBatch = try prepare(
-            """
-            SELECT \(columns) FROM records WHERE sequence >= ? AND sequence <= ? AND +batch = ? AND +outcome <> 0
-            """)
         deleteUndelivered = try prepare("DELETE FROM unsunk WHERE record = ?")
-        deleteUndeliveredOfBatch = try prepare("DELETE FROM unsunk WHERE batch = ?")
         isUndelivered = try prepare("SELECT 1 FROM unsunk WHERE record = ?")
         listUndelivered = try prepare(
             """
@@ -121,10 +75,5 @@ struct LedgerStatements {
             WHERE u.record > ? ORDER BY u.record LIMIT ?
             """)
         replaceResult = try prepare("UPDATE results SET checksum = ?, body = ?, file = NULL WHERE id = ?")
-
-        setting = try prepare("SELECT value FROM settings WHERE name = ?")
-        setSetting = try prepare("INSERT OR REPLACE INTO settings(name, value) VALUES (?, ?)")
-        settingsBetween = try prepare("SELECT name, value FROM settings WHERE name >= ? AND name < ? ORDER BY name")
-        removeSetting = try prepare("DELETE FROM settings WHERE name = ?")
     }
 }

@@ -13,21 +13,6 @@ struct RecordRow {
     var isDivergent: Bool
 }
 
-/// Names behind the small numbers in rows: the same for the writer and for readers.
-protocol RowNames {
-    func batchID(_ row: Int64) -> BatchID?
-    var languages: [String] { get }
-    var nodes: [NodeID] { get }
-}
-
-extension RowNames {
-    func language(_ row: Int64) -> String? {
-        languages.indices.contains(Int(row - 1)) ? languages[Int(row - 1)] : nil
-    }
-
-    func node(_ row: Int64) -> NodeID? { nodes.indices.contains(Int(row - 1)) ? nodes[Int(row - 1)] : nil }
-}
-
 /// The small numbers that a row has for names.
 struct RowNumbers {
     let batch: Int64
@@ -44,6 +29,7 @@ extension RecordRow {
         columnNames.map { "\(alias).\($0)" }.joined(separator: ", ")
     }
     static let columnCount = Int32(columnNames.count)
+    static let bySequence = "SELECT \(columns) FROM records WHERE sequence = ?"
 
     private static let columnNames = [
         "sequence", "key", "batch", "language", "first_page", "last_page", "priority", "size", "modified", "epoch",
@@ -191,6 +177,14 @@ extension RecordRow {
         if !specification.companion.isEmpty { sum.combine([0] + specification.companion) }
         if !record.corrections.isEmpty { sum.combine([1] + record.corrections.bytes) }
         return sum.value
+    }
+}
+
+extension SQLStatement {
+    /// The key of a record. Throws `corrupt` for any other value.
+    func jobKey(_ column: Int32) throws(LedgerError) -> JobKey {
+        guard let bits = bits(column) else { throw .corrupt("a record has a damaged key") }
+        return JobKey(bits)
     }
 }
 

@@ -1,4 +1,4 @@
-// Batches, the outbox, settings, and what `commit` writes from the cache.
+// Batches, the outbox and settings.
 
 import ClusterModel
 import SQLite
@@ -10,8 +10,7 @@ extension SQLiteLedger {
             guard let index = cache.batchIndex[batch.id] else {
                 let row = cache.batches.count + 1
                 let cachedBatch = CachedBatch(batch: batch)
-                cachedBatch.bindAll(to: statements.insertBatch, row: row)
-                try statements.insertBatch.run()
+                try cachedBatch.store(row: row, in: connection)
                 cache.batchIndex[batch.id] = row - 1
                 cache.batches.append(cachedBatch)
                 youngest = (row - 1, KeyFilter())
@@ -42,11 +41,6 @@ extension SQLiteLedger {
         try reading { () throws(LedgerError) in
             cache.batchIndex[batch].map { cache.batches[$0].counts } ?? OutcomeCounts()
         }
-    }
-
-    /// Records that have seen two different results in their epoch.
-    package func divergentCount() throws(LedgerError) -> Int {
-        try reading { () throws(LedgerError) in Int(cache.divergentCount) }
     }
 
     /// For a large batch, a step may instead prepare up to `limit` records or drop them all (`dropInBulk`), and counts those.
@@ -80,7 +74,10 @@ extension SQLiteLedger {
 
     /// The next records of a batch, in order of arrival.
     func rows(of index: Int, from sequence: Int64, limit: Int) throws(LedgerError) -> [RecordRow] {
-        try statements.removedRecords.with(sequence, cache.batches[index].lastSequence, index + 1, limit)
+        let query = try connection.cached(
+            "SELECT \(RecordRow.columns) FROM records WHERE sequence BETWEEN ? AND ? AND +batch = ? ORDER BY sequence LIMIT ?"
+        )
+        return try query.with(sequence, cache.batches[index].lastSequence, index + 1, limit)
             .rows { row throws(LedgerError) in try RecordRow(columnsOf: row, names: cache) }
     }
 
@@ -94,13 +91,14 @@ extension SQLiteLedger {
 
     private func dropOrigins(of index: Int, limit: Int) throws(LedgerError) -> Int {
         let after: [UInt8] = cache.batches[index].droppedOrigins?.bits.bytes ?? []
-        let doomed: [Bits128] = try statements.originsOfBatch.with(after, index + 1, limit).rows {
-            row throws(LedgerError) in
+        let query = try connection.cached("SELECT key FROM origins WHERE key > ? AND batch = ? ORDER BY key LIMIT ?")
+        let doomed: [Bits128] = try query.with(after, index + 1, limit).rows { row throws(LedgerError) in
             guard let key = row.bits(0) else { throw .corrupt("a row of origins is damaged") }
             return key
         }
         guard let last = doomed.last else { throw .corrupt("the counters of batch \(index + 1) name missing origins") }
-        for key in doomed { try statements.deleteOrigin.with(key).run() }
+        let delete = try connection.cached("DELETE FROM origins WHERE key = ?")
+        for key in doomed { try delete.with(key).run() }
         // No key of a removed batch is noted any more: what was scanned need not be scanned again.
         cache.batches[index].droppedOrigins = JobKey(last)
         cache.noteOrigins(batch: index, by: -doomed.count)
@@ -190,8 +188,9 @@ extension SQLiteLedger {
         statements.locate.bind(1, key.bits)
         defer { statements.locate.reset() }
         guard try statements.locate.step() else { return nil }
-        let batch = Int(statements.locate.integer(1)) - 1
-        guard cache.batches.indices.contains(batch) else { throw .corrupt("job \(key) belongs to no batch") }
+        guard let batch = cache.index(ofBatchRow: statements.locate.integer(1)) else {
+            throw .corrupt("job \(key) belongs to no batch")
+        }
         return RecordLocation(sequence: statements.locate.integer(0), batch: batch)
     }
 
@@ -199,7 +198,7 @@ extension SQLiteLedger {
     func nodeRow(_ node: NodeID) throws(LedgerError) -> Int64 {
         if let index = cache.nodeIndex[node] { return Int64(index + 1) }
         let row = cache.nodes.count + 1
-        try statements.insertNode.with(row, node.bits).run()
+        try connection.query("INSERT INTO nodes(id, node) VALUES (?, ?)", [row, node.bits]).run()
         cache.nodeIndex[node] = row - 1
         cache.nodes.append(node)
         cache.owedTo.append(0)
@@ -210,59 +209,27 @@ extension SQLiteLedger {
 
     package func setting(_ name: String) throws(LedgerError) -> String? {
         try reading { () throws(LedgerError) in
-            try statements.setting.with(name).rows { $0.text(0) }.first
+            try connection.query("SELECT value FROM settings WHERE name = ?", [name]).rows { $0.text(0) }.first
         }
     }
 
     package func setSetting(_ name: String, to value: String) throws(LedgerError) {
         try writing { () throws(LedgerError) in
-            try statements.setSetting.with(name, value).run()
+            try connection.query("INSERT OR REPLACE INTO settings(name, value) VALUES (?, ?)", [name, value]).run()
         }
     }
 
     package func settings(withPrefix prefix: String) throws(LedgerError) -> [(name: String, value: String)] {
         try reading { () throws(LedgerError) in
             // Names are ASCII: what begins so stands between the prefix and the prefix with "~" behind it.
-            try statements.settingsBetween.with(prefix, prefix + "~").rows { (name: $0.text(0), value: $0.text(1)) }
+            try connection.cached("SELECT name, value FROM settings WHERE name >= ? AND name < ? ORDER BY name")
+                .with(prefix, prefix + "~").rows { (name: $0.text(0), value: $0.text(1)) }
         }
     }
 
     package func removeSetting(_ name: String) throws(LedgerError) {
         try writing { () throws(LedgerError) in
-            try statements.removeSetting.with(name).run()
+            try connection.query("DELETE FROM settings WHERE name = ?", [name]).run()
         }
-    }
-
-    // MARK: Commit
-
-    /// Writes the counters and next free numbers that the current transaction changed in `cache` to the database.
-    func flushCache() throws(LedgerError) {
-        for index in cache.batches.indices where cache.batches[index].isChanged {
-            cache.batches[index].bindAll(to: statements.insertBatch, row: index + 1)
-            try statements.insertBatch.run()
-            cache.batches[index].isChanged = false
-        }
-        // In the order of the table, so that its pages are visited once.
-        let cells = cache.shardChanges.sorted {
-            ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard)
-        }
-        for (cell, change) in cells {
-            try statements.addCounts.with(
-                cell.batch + 1, cell.shard, change.pending, change.failed, change.cancelled, change.done
-            ).run()
-        }
-        cache.shardChanges.removeAll(keepingCapacity: true)
-        try cache.partChanges.add(to: connection)
-        try cache.epochChanges.add(to: connection)
-        (cache.partChanges, cache.epochChanges) = (ShardSums(.parts), ShardSums(.epochs))
-        try flush("next_record", cache.nextRecord, saved?.nextRecord)
-        try flush("next_result", cache.nextResult, saved?.nextResult)
-        try flush("next_owed", cache.nextOwed, saved?.nextOwed)
-        try flush("divergent", cache.divergentCount, saved?.divergentCount)
-    }
-
-    private func flush(_ name: String, _ value: Int64, _ old: Int64?) throws(LedgerError) {
-        guard value != old else { return }
-        try statements.setMeta.with(value, name).run()
     }
 }

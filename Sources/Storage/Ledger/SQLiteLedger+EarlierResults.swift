@@ -35,7 +35,7 @@ extension LedgerReader {
     /// As `Ledger.earlierResult`.
     package func earlierResult(_ key: JobKey) throws(LedgerError) -> EarlierResult? {
         try read { snapshot, _ in
-            try EarlierResult(of: key, from: snapshot.prepare(EarlierResult.query), bodies: bodies)
+            try EarlierResult(of: key, from: snapshot.cached(EarlierResult.query), bodies: bodies)
         }
     }
 }

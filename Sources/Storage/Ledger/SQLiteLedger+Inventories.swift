@@ -3,39 +3,6 @@
 import ClusterModel
 import SQLite
 
-/// The writer's statements on the inventory tables.
-struct InventoryStatements {
-    let holdings: SQLStatement
-    let addHoldings: SQLStatement
-    let pruneHoldings: SQLStatement
-    let inventory: SQLStatement
-    let setInventory: SQLStatement
-    let dropInventory: SQLStatement
-    let raiseVersion: SQLStatement
-    let keys: SQLStatement
-
-    init(_ connection: SQLConnection) throws(LedgerError) {
-        holdings = try connection.prepare(InventoryRows.holdingsQuery)
-        addHoldings = try connection.prepare(InventoryRows.addHoldings)
-        pruneHoldings = try connection.prepare(
-            "DELETE FROM holdings WHERE batch = ? AND cell = ? AND cohorts = ? AND count = 0")
-        inventory = try connection.prepare(InventoryRows.inventoryQuery)
-        setInventory = try connection.prepare(
-            "INSERT OR REPLACE INTO inventories(batch, cell, checksum, body) VALUES (?, ?, ?, ?)")
-        dropInventory = try connection.prepare("DELETE FROM inventories WHERE batch = ?")
-        raiseVersion = try connection.prepare(
-            """
-            INSERT INTO inventory_versions(batch, version) VALUES (?, 1)
-            ON CONFLICT(batch) DO UPDATE SET version = version + 1
-            """)
-        keys = try connection.prepare(
-            """
-            SELECT key, cohorts FROM records
-            WHERE key >= ? AND key <= ? AND +batch = ? AND (first_page IS NOT NULL) = ? ORDER BY +sequence
-            """)
-    }
-}
-
 /// The inventories and holdings of recently used batches, and the changes that `commit` has to write. The keys are
 /// indices into `LedgerCache.batches`.
 struct InventoryCache {
@@ -86,8 +53,7 @@ extension SQLiteLedger {
         guard let index = cache.batchIndex[batch], !cache.batches[index].batch.isRemoved else { return nil }
         guard inventories.inventories[index] == nil else { return index }
         inventories.evict()
-        let query = statements.inventories.inventory
-        inventories.inventories[index] = try InventoryRows.inventory(query, batch: index, layout: layout)
+        inventories.inventories[index] = try InventoryRows.inventory(connection, batch: index, layout: layout)
         return index
     }
 
@@ -95,7 +61,7 @@ extension SQLiteLedger {
         try reading { () throws(LedgerError) in
             guard let index = cache.batchIndex[batch] else { return Holdings() }
             if let known = inventories.holdings[index] { return known }
-            var holdings = try InventoryRows.holdings(statements.inventories.holdings, batch: index)
+            var holdings = try InventoryRows.holdings(connection, batch: index)
             for (cell, changes) in inventories.holdingChanges[index]?.cells ?? [:] {
                 for group in changes.groups { holdings.add(group.tally, to: group.cohorts, in: cell) }
             }
@@ -110,7 +76,11 @@ extension SQLiteLedger {
             guard let index = cache.batchIndex[batch] else { return [] }
             let first: JobKey = layout.keyRange(shard: cell.shard, bucket: 0).lowerBound
             let last: JobKey = layout.keyRange(shard: cell.shard, bucket: ShardLayout.bucketCount - 1).upperBound
-            let query = statements.inventories.keys.with(first.bits, last.bits, index + 1, cell.holdsParts)
+            let query = try connection.query(
+                """
+                SELECT key, cohorts FROM records
+                WHERE key >= ? AND key <= ? AND +batch = ? AND (first_page IS NOT NULL) = ? ORDER BY +sequence
+                """, [first.bits, last.bits, index + 1, cell.holdsParts])
             return try query.rows { query throws(LedgerError) in
                 guard let bits = query.bits(0), let cohorts = CohortRange(packed: UInt64(bitPattern: query.integer(1)))
                 else { throw .corrupt("a record of batch \(index + 1) is damaged") }
@@ -121,28 +91,27 @@ extension SQLiteLedger {
 
     /// Forgets the inventory of a batch that was removed.
     func dropInventory(of index: Int) throws(LedgerError) {
-        try statements.inventories.dropInventory.with(index + 1).run()
+        try connection.query("DELETE FROM inventories WHERE batch = ?", [index + 1]).run()
         inventories.inventories[index] = nil
         inventories.changedRows[index] = []
     }
 
     /// Writes what the transaction changed.
     func flushInventories() throws(LedgerError) {
-        let statements = statements.inventories
+        let store = try connection.cached(
+            "INSERT OR REPLACE INTO inventories(batch, cell, checksum, body) VALUES (?, ?, ?, ?)")
+        let raiseVersion = try connection.cached(
+            "INSERT INTO inventory_versions VALUES (?, 1) ON CONFLICT(batch) DO UPDATE SET version = version + 1")
         for index in Set(inventories.holdingChanges.keys).union(inventories.changedRows.keys).sorted() {
-            if let changes = inventories.holdingChanges[index] {
-                try InventoryRows.add(
-                    changes, batch: index, with: statements.addHoldings, prune: statements.pruneHoldings)
-            }
+            try InventoryRows.add(inventories.holdingChanges[index] ?? Holdings(), batch: index, to: connection)
             let inventory = inventories.inventories[index] ?? Inventory()
             for row in (inventories.changedRows[index] ?? []).sorted() {
                 let cell = InventoryCell(rawValue: row)
                 let isSubmissions = row == InventoryRows.submissionsCell
                 let body = (isSubmissions ? inventory.submissionsOnly : Inventory(cells: [cell: inventory[cell]])).bytes
-                try statements.setInventory.with(index + 1, row, InventoryRows.checksum(batch: index, body: body), body)
-                    .run()
+                try store.with(index + 1, row, InventoryRows.checksum(batch: index, body: body), body).run()
             }
-            try statements.raiseVersion.with(index + 1).run()
+            try raiseVersion.with(index + 1).run()
         }
         inventories.holdingChanges = [:]
         inventories.changedRows = [:]

@@ -190,7 +190,7 @@ extension SQLiteLedger {
     private func languageRow(_ specification: String) throws(LedgerError) -> Int64 {
         if let index = cache.languageIndex[specification] { return Int64(index + 1) }
         let row = cache.languages.count + 1
-        try statements.insertLanguage.with(row, specification).run()
+        try connection.query("INSERT INTO languages(id, specification) VALUES (?, ?)", [row, specification]).run()
         cache.languageIndex[specification] = row - 1
         cache.languages.append(specification)
         return Int64(row)
@@ -200,17 +200,12 @@ extension SQLiteLedger {
         try reading { () throws(LedgerError) in
             var found: [QueuedRecord] = []
             func take(_ statement: SQLStatement) throws(LedgerError) {
-                defer { statement.reset() }
-                while try statement.step() {
-                    let row = try RecordRow(columnsOf: statement, names: cache)
-                    if let batch = cache.batchIndex[row.record.specification.batch] {
-                        remember(row.record.key, RecordLocation(sequence: row.sequence, batch: batch))
+                for (sequence, record) in try cache.records(of: statement) {
+                    if let batch = cache.batchIndex[record.specification.batch] {
+                        remember(record.key, RecordLocation(sequence: sequence, batch: batch))
                     }
-                    found.append(
-                        QueuedRecord(
-                            position: QueuePosition(
-                                priority: row.record.specification.priority, sequence: row.sequence),
-                            record: row.record))
+                    let position = QueuePosition(priority: record.specification.priority, sequence: sequence)
+                    found.append(QueuedRecord(position: position, record: record))
                 }
             }
             guard limit > 0 else { return [] }
@@ -230,65 +225,9 @@ extension SQLiteLedger {
         batch: BatchID, outcome: Outcome?, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         try reading { () throws(LedgerError) in
-            guard limit > 0, let index = cache.batchIndex[batch] else { return [] }
-            let listing = RecordListing(outcome)
-            let statement =
-                switch listing.walk {
-                case .any: statements.listAny
-                case .one: statements.listOne
-                case .ended: statements.listEnded
-                }
-            guard
-                listing.bind(
-                    statement, batchRow: Int64(index + 1), cachedBatch: cache.batches[index],
-                    afterSequence: afterSequence,
-                    limit: limit)
-            else { return [] }
-            return try statement.rows { statement throws(LedgerError) in
-                let row = try RecordRow(columnsOf: statement, names: cache)
-                return (row.sequence, row.record)
-            }
+            try cache.records(
+                of: batch, outcome: outcome, after: afterSequence, limit: limit, shards: nil, in: connection)
         }
-    }
-}
-
-/// How the records of a batch are listed: the writer and readers do it alike.
-struct RecordListing {
-    // `+batch` keeps the planner from sorting the index `ended`: `any` and `one` walk the table in order of arrival.
-    enum Walk: String {
-        case any = "FROM records WHERE sequence > ? AND sequence <= ? AND +batch = ?"
-        case one = "FROM records WHERE sequence > ? AND sequence <= ? AND +batch = ? AND +outcome = ?"
-        case ended = """
-            FROM records INDEXED BY ended
-            WHERE outcome IN (1, 2) AND sequence > ? AND sequence <= ? AND batch = ? AND outcome = ?
-            """
-
-        var text: String { "SELECT \(RecordRow.columns) \(rawValue) ORDER BY sequence LIMIT ?" }
-    }
-
-    let outcome: Outcome?
-    let walk: Walk
-
-    /// - Parameter outcome: nil for all.
-    init(_ outcome: Outcome?) {
-        self.outcome = outcome
-        walk =
-            switch outcome {
-            case nil: .any
-            case .failed, .cancelled: .ended
-            case .pending, .done: .one
-            }
-    }
-
-    /// Binds a statement of `walk`; false when the counters say that nothing is to be found.
-    func bind(
-        _ statement: SQLStatement, batchRow: Int64, cachedBatch: CachedBatch, afterSequence: Int64, limit: Int
-    ) -> Bool {
-        guard (outcome.map { cachedBatch.counts[$0] } ?? cachedBatch.counts.total) > 0 else { return false }
-        statement.with(max(afterSequence, cachedBatch.firstSequence - 1), cachedBatch.lastSequence, batchRow)
-        if let outcome { statement.bind(4, Int64(outcome.rawValue)) }
-        statement.bind(outcome == nil ? 4 : 5, limit)
-        return true
     }
 }
 

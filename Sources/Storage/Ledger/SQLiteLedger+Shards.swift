@@ -54,14 +54,7 @@ extension SQLiteLedger {
     }
 
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
-        try reading { () throws(LedgerError) in
-            statements.origin.bind(1, key.bits)
-            defer { statements.origin.reset() }
-            guard try statements.origin.step() else { return false }
-            let batch = Int(statements.origin.integer(0)) - 1
-            guard cache.batches.indices.contains(batch) else { throw .corrupt("the origin of \(key) has no batch") }
-            return !cache.batches[batch].batch.isRemoved
-        }
+        try reading { () throws(LedgerError) in try cache.isOrigin(of: key, in: connection) }
     }
 }
 

@@ -85,12 +85,12 @@ extension SQLiteLedger {
     /// Marks all ended records of a batch as undelivered after its sink has changed, or none if it has no sink now.
     /// This happens only if two nodes created the batch at the same moment, so there are few records yet.
     func resetUndelivered(batch: Int) throws(LedgerError) {
-        try statements.deleteUndeliveredOfBatch.with(batch + 1).run()
+        try connection.query("DELETE FROM unsunk WHERE batch = ?", [batch + 1]).run()
         cache.undeliveredCount -= connection.changeCount
         guard cache.batches[batch].batch.sink != nil else { return }
-        let query = statements.endedOfBatch
-        query.with(cache.batches[batch].firstSequence, cache.batches[batch].lastSequence, batch + 1)
-        defer { query.reset() }
+        let query = try connection.query(
+            "SELECT \(RecordRow.columns) FROM records WHERE sequence BETWEEN ? AND ? AND +batch = ? AND +outcome <> 0",
+            [cache.batches[batch].firstSequence, cache.batches[batch].lastSequence, batch + 1])
         while try query.step() {
             try setUndelivered(try RecordRow(columnsOf: query, names: cache), batch: batch, true)
         }

@@ -130,12 +130,7 @@ package final class SQLiteLedger: Ledger {
         var opening = LedgerOpening(
             wasClosedCleanly: true, migratedFrom: found.flatMap { $0 == options.schema.version ? nil : $0 })
 
-        let identity: LedgerIdentity
-        if let known = try LedgerIdentity(connection) {
-            identity = known
-        } else {
-            identity = try LedgerIdentity.create(connection, layout, newIdentity)
-        }
+        let identity = try LedgerIdentity.readOrCreate(connection, layout, newIdentity)
         guard identity.layout == layout else {
             throw LedgerError(
                 .invalid, "the ledger was made with \(identity.layout.count) shards, not \(layout.count)",
@@ -160,7 +155,7 @@ package final class SQLiteLedger: Ledger {
         walPages.pointee = 0
         connection.countWALPages(into: walPages)
         // A clean stop leaves no file without a row.
-        if !opening.wasClosedCleanly { _ = try bodies.sweep(isNamed: isNamed) }
+        if !opening.wasClosedCleanly { try bodies.sweep(isNamed: isNamed) }
     }
 
     deinit {
@@ -229,10 +224,10 @@ package final class SQLiteLedger: Ledger {
     }
 
     package func commit() throws(LedgerError) {
-        guard saved != nil else { throw .invalid("no transaction is open") }
+        guard let before = saved else { throw .invalid("no transaction is open") }
         do throws(LedgerError) {
             if let failure { throw failure }
-            try flushCache()
+            try cache.flush(to: connection, since: before)
             try flushInventories()
             try bodies.synchronise()
             commitHook?(.beforeCommit)
@@ -244,7 +239,7 @@ package final class SQLiteLedger: Ledger {
         saved = nil
         shards.commit()
         commitHook?(.afterCommit)
-        bodies.commit(isNamed: isNamed)
+        bodies.endTransaction(isCommitted: true, isNamed: isNamed)
         if walPages.pointee >= nextCheckpointPages { checkpoint() }
     }
 
@@ -260,7 +255,7 @@ package final class SQLiteLedger: Ledger {
         inventories = InventoryCache()
         shards.rollback()
         self.saved = nil
-        bodies.rollback(isNamed: isNamed)
+        bodies.endTransaction(isCommitted: false, isNamed: isNamed)
     }
 
     /// Moves what is committed from the log to the database. Its failure takes nothing back.

@@ -25,12 +25,19 @@ package final class SearchFile {
     ///   - owner: the identity of what is indexed.
     ///   - resultCount: how many texts that has; nil if unknown.
     package static func open(_ path: String, owner: Bits128, resultCount: Int?) throws(LedgerError) -> SearchFile {
+        try openOrReplace(path) { () throws(LedgerError) in try SearchFile(path, owner, resultCount) }
+    }
+
+    /// Opens any index that can be made again. If its file is of no use, it is removed and opened once more.
+    static func openOrReplace<Index>(_ path: String, _ open: () throws(LedgerError) -> sending Index)
+        throws(LedgerError) -> sending Index
+    {
         do throws(LedgerError) {
-            return try SearchFile(path, owner, resultCount)
+            return try open()
         } catch {
             guard [.corrupt, .other, .invalid].contains(error.kind) else { throw error }
             remove(path)
-            return try SearchFile(path, owner, resultCount)
+            return try open()
         }
     }
 

@@ -146,9 +146,7 @@ struct ShardCounters {
         while try cells.step() {
             let shard = Int(cells.integer(0))
             guard shardCounters.counts.indices.contains(shard) else { return .damaged }
-            for (outcome, column) in zip(Outcome.allCases, Int32(1)...) {
-                shardCounters.counts[shard][outcome] += Int(cells.integer(column))
-            }
+            shardCounters.counts[shard] += OutcomeCounts(columnsOf: cells, from: 1)
         }
         for shard in shardCounters.counts.indices {
             let count = shardCounters.digests(ShardIndex(shard)).reduce(0) { $0 + Int($1.count) }

@@ -28,10 +28,8 @@ struct ShardSums: Equatable {
         let (term, condition) = table == .parts ? ("1", "first_page > 1") : ("epoch", "epoch > 0")
         let rows = try connection.prepare("SELECT batch, key, \(term) FROM records WHERE \(condition)")
         while try rows.step() {
-            guard let key = rows.bits(1) else { throw .corrupt("a record has a damaged key") }
-            change(
-                ShardCell(batch: Int(rows.integer(0)) - 1, shard: layout.shard(of: JobKey(key)).rawValue),
-                by: Int(rows.integer(2)))
+            let shard = layout.shard(of: try rows.jobKey(1))
+            change(ShardCell(batch: Int(rows.integer(0)) - 1, shard: shard.rawValue), by: Int(rows.integer(2)))
         }
     }
 
@@ -97,7 +95,7 @@ struct ShardSums: Equatable {
         let statement = try connection.prepare(
             "INSERT INTO \(table.rawValue) VALUES (?, ?, ?) "
                 + "ON CONFLICT(batch, shard) DO UPDATE SET count = count + excluded.count")
-        for (cell, count) in cells.sorted(by: { ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard) }) {
+        for (cell, count) in cells.sorted(by: { $0.key < $1.key }) {
             try statement.with(cell.batch + 1, cell.shard, count).run()
         }
     }
