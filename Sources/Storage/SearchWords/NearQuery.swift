@@ -173,23 +173,12 @@ struct QueryWord {
     var letterCount: Int { forms.first?.count { $0 & 0xC0 != 0x80 } ?? 0 }
     var usualEditLimit: Int { letterCount < NearQuery.longWordLetterCount ? 1 : 2 }
 
-    private struct Collector: WordTaker {
-        var words: [QueryWord] = []
-
-        mutating func take(_ word: FoundWord) {
-            words.append(QueryWord(range: word.range, forms: [word.folded] + [word.spelledOut].filter { !$0.isEmpty }))
-        }
-
-        mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {
-            words.append(QueryWord(range: range, forms: []))
-        }
-    }
-
     /// The words of a query, without the numbers of its marks.
     static func all(in bytes: [UInt8]) -> [QueryWord] {
-        var collector = Collector()
-        bytes.withUnsafeBufferPointer { WordReader.read($0, &collector) }
-        var rest: ArraySlice<QueryWord> = collector.words[...]
+        var rest: ArraySlice<QueryWord> = WordReader.words(in: bytes).map { word in
+            let forms: [[UInt8]] = [word.folded] + [word.spelledOut].filter { !$0.isEmpty }
+            return QueryWord(range: word.range, forms: word.isCharacter ? [] : forms)
+        }[...]
         var words: [QueryWord] = []
         while var word = rest.popFirst() {
             func punctuation(from start: Int) -> ArraySlice<UInt8> {

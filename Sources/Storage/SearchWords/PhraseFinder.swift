@@ -5,21 +5,6 @@ package struct PhraseFinder {
     /// A word, or one character of a script without spaces.
     private typealias Token = (range: Range<Int>, forms: [[UInt8]])
 
-    private struct Collector: WordTaker {
-        let takesParts: Bool
-        var tokens: [Token] = []
-
-        mutating func take(_ word: FoundWord) {
-            var forms: [[UInt8]] = []
-            word.forEachForm(withParts: takesParts) { form, _ in forms.append(Array(form)) }
-            if !forms.isEmpty { tokens.append((word.range, forms)) }
-        }
-
-        mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {
-            tokens.append((range, [character]))
-        }
-    }
-
     /// For each word of each phrase, whether it accepts a folded word.
     private var phrases: [[([UInt8]) -> Bool]] = []
 
@@ -43,9 +28,7 @@ package struct PhraseFinder {
     }
 
     private static func tokens(in text: [UInt8], takesParts: Bool) -> [Token] {
-        var collector = Collector(takesParts: takesParts)
-        text.withUnsafeBufferPointer { WordReader.read($0, &collector) }
-        return collector.tokens
+        WordReader.words(in: text).map { ($0.range, $0.forms(withParts: takesParts)) }.filter { !$0.forms.isEmpty }
     }
 
     /// The bytes of all matches, in order; none unless every phrase has one.

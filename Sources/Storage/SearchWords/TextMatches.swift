@@ -1,7 +1,7 @@
 // The words of one job that stand for the near words of a query, and what a hit says about the matches that FTS5 marks.
 
 /// Examines a job that an index has proposed.
-package struct TextMatches: WordTaker {
+package struct TextMatches {
     /// What is known about a matching page.
     package struct Summary {
         /// That the page has the words of the query, 0...1.
@@ -35,22 +35,16 @@ package struct TextMatches: WordTaker {
         (self.text, self.targets) = (text, targets)
         guard !targets.isEmpty else { return }
         for (start, page) in zip(text.starts, text.pages) {
-            words = []
-            Array(page.utf8).withUnsafeBufferPointer { WordReader.read($0, &self) }
+            words = WordReader.words(in: Array(page.utf8)).filter { !$0.isCharacter }
             for word in words where !word.folded.isEmpty {
                 examine(word, at: start + word.range.lowerBound..<start + word.range.upperBound)
             }
         }
     }
 
-    mutating func take(_ word: FoundWord) { words.append(word) }
-
-    mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {}
-
     private mutating func examine(_ word: FoundWord, at range: Range<Int>) {
         let reading: PagedText.Reading = text.reading(of: range)
-        var forms: [[UInt8]] = []
-        word.forEachForm(withParts: true) { form, _ in forms.append(Array(form)) }
+        let forms: [[UInt8]] = word.forms(withParts: true)
         let tokens: [[UInt8]] = reading.uncertainTokens(of: word)
         func isRepeated() -> Bool { words.contains { $0.folded == word.folded && $0.range != word.range } }
         for (index, target) in targets.enumerated() {

@@ -20,6 +20,8 @@ struct FoundWord {
     var compounds: [[UInt8]] = []
     /// Its bytes in the text.
     var range = 0..<0
+    /// Whether it is one character of a script without spaces. Only `WordReader.words` gives those as words.
+    var isCharacter = false
 
     /// Gives its forms, none of them empty; `isFirst` for the folded one.
     ///
@@ -37,6 +39,13 @@ struct FoundWord {
             if !spelledOut.isEmpty { give(spelledOut[start.spelledOut..<end.spelledOut]) }
             start = end
         }
+    }
+
+    /// What `forEachForm` gives.
+    func forms(withParts: Bool) -> [[UInt8]] {
+        var forms: [[UInt8]] = []
+        forEachForm(withParts: withParts) { form, _ in forms.append(Array(form)) }
+        return forms
     }
 
     /// The forms of this word and the next as one.
@@ -76,6 +85,14 @@ protocol WordTaker {
     ///   - continues: whether nothing but the end of a line, or a space that means nothing, is between it and the
     ///     last one.
     mutating func take(character: [UInt8], range: Range<Int>, continues: Bool)
+}
+
+extension [FoundWord]: WordTaker {
+    mutating func take(_ word: FoundWord) { append(word) }
+
+    mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {
+        append(FoundWord(folded: character, range: range, isCharacter: true))
+    }
 }
 
 /// Reads the words of UTF-8 text. What is none ends a word.
@@ -122,6 +139,13 @@ struct WordReader {
                 reader.continues = true
             }
         }
+    }
+
+    /// All words of a short text.
+    static func words(in text: [UInt8]) -> [FoundWord] {
+        var words: [FoundWord] = []
+        text.withUnsafeBufferPointer { read($0, &words) }
+        return words
     }
 
     /// The character that begins at a byte, and its length; what is no UTF-8 is a separator of one byte.
