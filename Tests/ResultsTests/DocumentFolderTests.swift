@@ -188,7 +188,7 @@ import Testing
 
     @Test func `objects of a store have their names, and what was altered has its job`() {
         func scratch(_ source: String, _ base: [String]) -> String {
-            TreeName.relativePath(
+            TreeName.path(
                 of: SourceReference(bytes: Array(source.utf8)), below: base.map { Array($0.utf8) }, .text, job: "j"
             ).map { String(decoding: $0, as: UTF8.self) }.joined(separator: "/")
         }

@@ -28,9 +28,7 @@ final class SQLiteWriter: ExportWriter {
     init(path: [UInt8], resuming: ExportState? = nil) throws(ExportError) {
         self.path = path
         temporary = OutputFile.partialName(for: path)
-        if resuming == nil {
-            for ending in ["", "-journal"] { CPath.with(temporary + Array(ending.utf8)) { _ = unlink($0) } }
-        }
+        if resuming == nil { abandon() }
         do throws(ExportError) {
             database = try Self.open(temporary)
             try change { database in
@@ -152,7 +150,7 @@ final class SQLiteWriter: ExportWriter {
             }
             return .stream(digest)
         } catch {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written", error.rawValue)
+            throw .unwritable(path, error.rawValue)
         }
     }
 

@@ -18,18 +18,12 @@ package final class SegmentMerge {
     private let database: SQLConnection
     private var reader: SegmentReader?
     private var page: [(line: [UInt8], readings: [UInt8]?)] = []
-    private var last: SortKey?
+    /// The position of the latest job in the merged order: its source, then its page range.
+    private var last: [any SQLValue]?
     private let order: SourceOrder
     private let batch: BatchID?
     /// How many of the lines so far have added a job or replaced its line.
     package private(set) var changeCount: Int = 0
-
-    /// The position of a job in the merged order: its source, then its page range.
-    private struct SortKey {
-        let source: [UInt8]
-        let firstPage: Int
-        let lastPage: Int
-    }
 
     private static let pageCount = 64
     private static let transactionCount = 10_000
@@ -41,9 +35,9 @@ package final class SegmentMerge {
         self.batch = batch
         order = isNatural ? .natural : .bytes
         scratch = try ScratchFolder()
-        do {
-            database = try SQLConnection(
-                path: String(decoding: scratch.path, as: UTF8.self) + "/lines", subject: "the database")
+        let path: String = String(decoding: scratch.path, as: UTF8.self) + "/lines"
+        database = try Self.sorting { try SQLConnection(path: path, subject: "the database") }
+        try Self.sorting {
             try database.execute(
                 """
                 PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
@@ -58,16 +52,16 @@ package final class SegmentMerge {
                   epoch INTEGER NOT NULL, line BLOB NOT NULL, PRIMARY KEY(source, first_page, last_page));
                 BEGIN
                 """)
-        } catch {
-            throw Self.error(error)
         }
     }
 
-    private static func error(_ error: any Error) -> ExportError {
-        error as? ExportError
-            ?? ExportError(
+    /// Runs calls of the database, and explains their errors.
+    private static func sorting<Value>(_ body: () throws -> Value) throws(ExportError) -> Value {
+        do { return try body() } catch {
+            throw ExportError(
                 "the lines of the sink cannot be sorted: \((error as? LedgerError)?.message ?? "\(error)")",
                 hint: "set TMPDIR to use another directory")
+        }
     }
 
     // MARK: Taking
@@ -94,7 +88,7 @@ package final class SegmentMerge {
         let (first, last) = (sortKey.firstPage ?? 0, sortKey.lastPage ?? 0)
         let pages: PageRange = first == 0 ? .all : .pages(first: first, last: last)
         let checksum = batch.map { KeyTally(JobKeys.key(batch: $0, source: reference, pages: pages)).checksum } ?? 0
-        do {
+        try Self.sorting {
             if let epoch = sortKey.readingsEpoch {
                 try database.query(
                     """
@@ -121,8 +115,6 @@ package final class SegmentMerge {
                 changeCount += Int(database.changeCount)
             }
             if lineCount % Self.transactionCount == 0 { try database.execute("COMMIT; BEGIN") }
-        } catch {
-            throw Self.error(error)
         }
     }
 
@@ -130,21 +122,15 @@ package final class SegmentMerge {
 
     /// Ends the taking. Returns how many jobs there are.
     package func finish() throws(ExportError) -> Int {
-        do {
+        try Self.sorting {
             try database.execute("COMMIT")
             return Int(try database.integer("SELECT count(*) FROM lines") ?? 0)
-        } catch {
-            throw Self.error(error)
         }
     }
 
     /// The jobs that were taken, for a comparison with what the batch must contain. Call after `finish`.
     package func holdings() throws(ExportError) -> SinkHoldings {
-        do {
-            return try Self.holdings(in: database, keyedFor: nil)
-        } catch {
-            throw Self.error(error)
-        }
+        try Self.sorting { try Self.holdings(in: database, keyedFor: nil) }
     }
 
     /// - Parameter batch: the one whose job keys are tallied, instead of the stored checksums.
@@ -181,32 +167,24 @@ package final class SegmentMerge {
     }
 
     private func readPage() throws(ExportError) {
-        do {
+        try Self.sorting {
             let columns = """
                 SELECT source, first_page, last_page, line,
                   (SELECT r.line FROM readings r WHERE r.source = lines.source
                     AND r.first_page = lines.first_page AND r.last_page = lines.last_page)
                 FROM lines INDEXED BY sorted
                 """
-            let order = "ORDER BY source, first_page, last_page LIMIT \(Self.pageCount)"
-            let row =
-                if let last {
-                    try database.query(
-                        "\(columns) WHERE (source, first_page, last_page) > (?, ?, ?) \(order)",
-                        [last.source, last.firstPage, last.lastPage])
-                } else {
-                    try database.query("\(columns) \(order)", [])
-                }
+            let rest: String = last == nil ? "" : "WHERE (source, first_page, last_page) > (?, ?, ?)"
+            let row = try database.query(
+                "\(columns) \(rest) ORDER BY source, first_page, last_page LIMIT \(Self.pageCount)", last ?? [])
             var byteCount = 0
             while byteCount < Limits.segmentReadByteCount, try row.step() {
-                last = SortKey(source: row.bytes(0), firstPage: Int(row.integer(1)), lastPage: Int(row.integer(2)))
+                last = [row.bytes(0), row.integer(1), row.integer(2)]
                 let readings = row.isNull(4) ? nil : row.bytes(4)
                 page.append((row.bytes(3), readings))
                 byteCount += page.last?.line.count ?? 0
             }
             page.reverse()
-        } catch {
-            throw Self.error(error)
         }
     }
 

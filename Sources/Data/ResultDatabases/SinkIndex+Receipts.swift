@@ -60,14 +60,10 @@ extension SinkIndex {
     private static func receipts(_ condition: String, _ values: [any SQLValue], _ database: SQLConnection) throws
         -> [SinkReceipt]
     {
-        let row = try database.query(
-            "SELECT name, bytes, tag, sha256, results FROM receipts WHERE \(condition)", values)
-        var found: [SinkReceipt] = []
-        while try row.step() {
-            let object = SinkObject(name: row.text(0), byteCount: row.integer(1), tag: row.text(2))
-            found.append(SinkReceipt(object, sha256: row.text(3), results: row.text(4)))
+        try database.query("SELECT name, bytes, tag, sha256, results FROM receipts WHERE \(condition)", values).rows {
+            let object = SinkObject(name: $0.text(0), byteCount: $0.integer(1), tag: $0.text(2))
+            return SinkReceipt(object, sha256: $0.text(3), results: $0.text(4))
         }
-        return found
     }
 
     /// Notes which receipts a listing confirms.
@@ -91,8 +87,7 @@ extension SinkIndex {
                 let row = try database.query(
                     "SELECT entry FROM jobs WHERE source = ? AND slot = 0 ORDER BY first_page, last_page",
                     [source.bytes])
-                var lines: [Record] = []
-                while try row.step() { lines.append(try SinkEntry(bytes: row.bytes(0)[...]).record) }
+                let lines: [Record] = try row.rows { $0.bytes(0) }.map { try SinkEntry(bytes: $0[...]).record }
                 guard let results = SinkReceipt.results(ofFile: lines) else { return nil }
                 let path: [UInt8] = Array(SinkName.pdf(of: source, job: lines[0].key).joined(separator: "/".utf8))
                 let select: String = "SELECT sha256 FROM receipts WHERE name = ? AND results = ? AND listing >= ?"
@@ -109,9 +104,6 @@ extension SinkIndex {
 extension SQLConnection {
     /// The first column of every row.
     func texts(_ sql: String, _ values: [any SQLValue] = []) throws -> [String] {
-        let row = try query(sql, values)
-        var found: [String] = []
-        while try row.step() { found.append(row.text(0)) }
-        return found
+        try query(sql, values).rows { $0.text(0) }
     }
 }

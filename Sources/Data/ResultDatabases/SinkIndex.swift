@@ -202,7 +202,6 @@ package final class SinkIndex: Sendable {
         let row = try database.query(
             "SELECT bytes FROM corrections WHERE source = ? AND first_page = ? AND last_page = ?",
             [job.specification.source.bytes, first, last])
-        defer { row.reset() }
         return job.corrections.union(try row.step() ? Corrections(bytes: row.bytes(0)) ?? .none : .none)
     }
 
@@ -258,14 +257,12 @@ package final class SinkIndex: Sendable {
                 FROM earlier e CROSS JOIN jobs USING (source, first_page, last_page)
                 WHERE e.rowid > ? AND jobs.slot = 0 AND jobs.lacks_text ORDER BY e.rowid
                 """, [position])
-            defer { row.reset() }
             var found: (lines: [DisplacedLine], position: Int64) = ([], position)
             while found.lines.count < limit, try row.step() {
                 found.position = row.integer(0)
                 let entries: [SinkEntry] = try ([2, 4] as [Int32]).filter { !row.isNull($0) }
                     .map { try SinkEntry(bytes: row.bytes($0)[...]) }
-                var earlier: SinkEntry = SinkEntry.states(of: entries)[0]
-                earlier.stub = earlier.stub.map { ResultCodec.locating($0, in: row.text(3)) }
+                let earlier: SinkEntry = SinkEntry.states(of: entries)[0].located(in: row.text(3))
                 let latest = try SinkEntry(bytes: row.bytes(1)[...])
                 if let line = DisplacedLine(latest: latest, earlier: earlier, decode: ResultCodec.summary) {
                     found.lines.append(line)
@@ -307,7 +304,6 @@ package final class SinkIndex: Sendable {
                   SELECT 1 FROM restarts later WHERE later.source = a.source AND later.block >= a.block
                     AND later.writer = a.writer AND later.language != b.language)
                 """, [])
-            defer { row.reset() }
             while try row.step() {
                 let isNew: Bool = !compared.isSuperset(of: [row.text(2), row.text(3)].map(SinkListing.hash))
                 if isNew, !own.contains(row.text(1)) { return SourceReference(bytes: row.bytes(0)) }
@@ -339,8 +335,7 @@ package final class SinkIndex: Sendable {
                 var entry = try SinkEntry(bytes: row.bytes(0)[...])
                 entry.record.corrections = try Self.corrections(of: entry.record, database)
                 if entry.slot == .state { segment = row.text(1) }
-                entry.stub = entry.stub.map { ResultCodec.locating($0, in: segment) }
-                winners.append(entry)
+                winners.append(entry.located(in: segment))
             }
             return SinkEntry.states(of: winners)
         }
@@ -350,13 +345,7 @@ package final class SinkIndex: Sendable {
     package func earlierLines(of source: SourceReference) throws -> [SinkEntry] {
         try use { database in
             let row = try database.query("SELECT entry, file FROM earlier WHERE source = ?", [source.bytes])
-            var lines: [SinkEntry] = []
-            while try row.step() {
-                var line = try SinkEntry(bytes: row.bytes(0)[...])
-                line.stub = line.stub.map { ResultCodec.locating($0, in: row.text(1)) }
-                lines.append(line)
-            }
-            return lines
+            return try row.rows { ($0.bytes(0), $0.text(1)) }.map { try SinkEntry(bytes: $0[...]).located(in: $1) }
         }
     }
 
@@ -369,7 +358,6 @@ package final class SinkIndex: Sendable {
             let row = try database.query(
                 "SELECT file FROM jobs WHERE \(job) AND slot = 0 UNION ALL SELECT file FROM earlier WHERE \(job)",
                 [source.bytes, first, last, digest.bytes])
-            defer { row.reset() }
             return try row.step() ? row.text(0) : nil
         }
     }
@@ -428,17 +416,18 @@ package final class SinkIndex: Sendable {
     /// - Parameter language: that of the batch, which lines do not name where it was detected.
     package func agrees(with profile: Profile, language: String) throws -> Bool {
         try use { database in
-            let row = try database.prepare("SELECT language, digest FROM profiles")
-            var isEmpty = true
-            while try row.step() {
-                isEmpty = false
-                let digest = row.text(1)
-                if [row.text(0), language].contains(where: { ProfileDigest.digest(of: profile, language: $0) == digest }
-                ) {
-                    return true
+            let found = try database.prepare("SELECT language, digest FROM profiles").rows { ($0.text(0), $0.text(1)) }
+            return found.isEmpty
+                || found.contains { own, digest in
+                    [own, language].contains { ProfileDigest.digest(of: profile, language: $0) == digest }
                 }
-            }
-            return isEmpty
         }
+    }
+}
+
+extension SinkEntry {
+    /// The same with a stub that names the segment with its text.
+    fileprivate func located(in segment: String) -> SinkEntry {
+        SinkEntry(kind: kind, record: record, stub: stub.map { ResultCodec.locating($0, in: segment) })
     }
 }

@@ -181,24 +181,25 @@ package final class TextIndex: @unchecked Sendable {
 
     /// Throws for a damaged segment.
     private static func rows(of contents: Contents) throws(ExportError) -> [Row] {
-        var rows: [Row] = []
+        func row(_ given: SegmentRecord, rank: [UInt8]) -> Row {
+            var line: SegmentRecord = given
+            // No search needs them.
+            line.record.result?.outputs = []
+            return Row(record: line.record, rank: rank, packedLine: Zstandard.pack(line.line))
+        }
         switch contents {
-        case .document(let record):
-            let line: [UInt8] = SegmentRecord(record: record.withoutOutputs, epoch: 0, digest: nil).line
-            rows.append(Row(record: record, rank: [0], packedLine: Zstandard.pack(line)))
+        case .document(let record): return [row(SegmentRecord(record: record, epoch: 0, digest: nil), rank: [0])]
         case .segment(let bytes):
+            var rows: [Row] = []
             let reader = try SegmentReader()
             try reader.read(bytes) { line throws(ExportError) in
                 let key = try SegmentSortKey(line)
                 guard let rank = key.rank else { throw ExportError("the line of job \(key.job) is damaged") }
-                guard key.readingsEpoch == nil else { return }
-                var read = try SegmentRecord(line: line)
-                read.record = read.record.withoutOutputs
-                rows.append(Row(record: read.record, rank: rank, packedLine: Zstandard.pack(read.line)))
+                if key.readingsEpoch == nil { rows.append(row(try SegmentRecord(line: line), rank: rank)) }
             }
             try reader.finish()
+            return rows
         }
-        return rows
     }
 
     private func write(_ objects: [(name: String, rows: [Row])]) throws {
@@ -316,14 +317,5 @@ package final class TextIndex: @unchecked Sendable {
             throw .corrupt("a line of the search index \(path) is damaged")
         }
         return line
-    }
-}
-
-extension ExportRecord {
-    /// Without its outputs, which no search needs.
-    fileprivate var withoutOutputs: ExportRecord {
-        var record: ExportRecord = self
-        record.result?.outputs = []
-        return record
     }
 }

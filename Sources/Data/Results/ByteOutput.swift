@@ -25,10 +25,10 @@ package struct StreamDigest: Sendable {
     package private(set) var byteCount = 0
     private var hash = SHA256()
 
-    package init() {}
+    /// - Parameter bytes: the first piece.
+    package init(_ bytes: [UInt8] = []) { update(bytes) }
 
-    package mutating func update(_ bytes: some Sequence<UInt8>) {
-        let piece = Array(bytes)
+    package mutating func update(_ piece: [UInt8]) {
         byteCount += piece.count
         piece.withUnsafeBytes { hash.update(bufferPointer: $0) }
     }

@@ -9,21 +9,14 @@ package struct DamageTally: Sendable {
     private var wordless = NameSample()
     private var partlyRead = NameSample()
     private var remarks = NameSample()
-    private var extractedCount: Int = 0
-    private var keptCount: Int = 0
-    /// Of images with existing OCR.
-    private var existingCount: Int = 0
-    private var improvedCount: Int = 0
+    private var origins: [PageNotes.TextOrigin: Int] = [:]
     private var fixes: Set<String> = []
 
     package init() {}
 
     package mutating func add(_ record: ExportRecord) {
         for (index, page) in (record.result?.pages ?? []).enumerated() {
-            if page.notes.textOrigin == .extracted { extractedCount += 1 }
-            if page.notes.textOrigin == .kept { keptCount += 1 }
-            if page.notes.textOrigin == .existing { existingCount += 1 }
-            if page.notes.textOrigin == .improved { improvedCount += 1 }
+            if let origin = page.notes.textOrigin { origins[origin, default: 0] += 1 }
             if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
             guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
@@ -56,18 +49,20 @@ package struct DamageTally: Sendable {
         }
     }
 
+    private func count(_ origin: PageNotes.TextOrigin) -> Int { origins[origin, default: 0] }
+
     /// Pages on which much ink gave no words.
     private var unreadInkCount: Int { wordless.count + partlyRead.count }
 
     /// Says how many pages had their text already, and what became of it; nil if there are none.
     package var existingTextNote: String? {
         let existing: String =
-            "existing OCR: \(Self.pages(existingCount)) kept, \(HumanText.count(UInt64(improvedCount))) improved"
+            "existing OCR: \(Self.pages(count(.existing))) kept, \(HumanText.count(UInt64(count(.improved)))) improved"
         var parts: [String] = [
-            (extractedCount, "had visible text, which was extracted"), (keptCount, "kept an earlier OCR layer"),
+            (count(.extracted), "had visible text, which was extracted"), (count(.kept), "kept an earlier OCR layer"),
         ]
         .filter { $0.0 > 0 }.map { "\(Self.pages($0.0)) \($0.1)" }
-        if existingCount + improvedCount > 0 { parts.append(existing) }
+        if count(.existing) + count(.improved) > 0 { parts.append(existing) }
         return parts.isEmpty ? nil : parts.joined(separator: "; ") + " (--existing-text)"
     }
 
@@ -76,8 +71,9 @@ package struct DamageTally: Sendable {
         [
             ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
             ("unread_ink_pages", JSONValue(unreadInkCount)), ("remark_pages", JSONValue(remarks.count)),
-            ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount + existingCount)),
-            ("improved_pages", JSONValue(improvedCount)),
+            ("extracted_pages", JSONValue(count(.extracted))),
+            ("kept_pages", JSONValue(count(.kept) + count(.existing))),
+            ("improved_pages", JSONValue(count(.improved))),
         ]
     }
 

@@ -51,7 +51,7 @@ struct DocumentPiece {
 final class DocumentFile {
     private static let name = "document"
     private let kind: TreeKind
-    private let folder: CInt
+    private let folder: OpenFolder
     /// "a document in PATH", for errors.
     private let label: String
     private let style: DocumentStyle
@@ -63,8 +63,7 @@ final class DocumentFile {
     private var markdown: MarkdownDocument
     /// Whether hOCR has the class `ocr_table`, which its head must then declare.
     private var hasTableClass: Bool = false
-    private var descriptor: CInt = -1
-    private var digest = StreamDigest()
+    private var file: NewFile?
     private var partCount = 0
     /// The page that follows those so far, and the pages of the document.
     private var nextPage: Int = 1
@@ -72,10 +71,8 @@ final class DocumentFile {
     /// Of a PDF that was put together before.
     private(set) var assembled: AssembledPDF?
 
-    /// - Parameters:
-    ///   - folder: an open directory.
-    ///   - folderPath: the path that errors name.
-    init(kind: TreeKind, folder: CInt, folderPath: [UInt8], style: DocumentStyle) {
+    /// - Parameter folderPath: the path that errors name.
+    init(kind: TreeKind, folder: OpenFolder, folderPath: [UInt8], style: DocumentStyle) {
         label = "a document in \(SourceReference(bytes: folderPath).text)"
         self.style = style
         self.kind = kind
@@ -160,10 +157,9 @@ final class DocumentFile {
     /// Writes one of several files.
     private func add(_ bytes: [UInt8], describe: (inout DocumentPiece) -> Void) throws(ExportError) {
         let name: String = "piece-\(pieces.count)"
-        try create(name)
-        defer { close() }
-        try write(bytes)
-        pieces.append(DocumentPiece(file: name, digest: digest))
+        let piece = try NewFile(name, in: folder, name: label)
+        try piece.write(bytes)
+        pieces.append(DocumentPiece(file: name, digest: piece.digest))
         describe(&pieces[pieces.count - 1])
     }
 
@@ -176,21 +172,10 @@ final class DocumentFile {
 
     private func begin() throws(ExportError) {
         (nextPage, pageCount, assembled, hasTableClass) = (1, 0, nil, false)
-        try create(Self.name)
+        file = try NewFile(Self.name, in: folder, name: label)
     }
 
-    private func create(_ name: String) throws(ExportError) {
-        digest = StreamDigest()
-        descriptor = name.withCString {
-            openat(folder, $0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
-        }
-        guard descriptor >= 0 else { throw .system("\(label) cannot be written") }
-    }
-
-    private func write(_ bytes: [UInt8]) throws(ExportError) {
-        digest.update(bytes)
-        try OutputFile.writeAll(bytes, to: descriptor, name: Array(label.utf8))
-    }
+    private func write(_ bytes: [UInt8]) throws(ExportError) { try file?.write(bytes) }
 
     /// Completes the document, and leaves its files in the folder. A source without a result, or without tables, has none.
     func end() throws(ExportError) -> [DocumentPiece] {
@@ -200,41 +185,34 @@ final class DocumentFile {
         if let (first, canvases) = manifest, let (path, bytes) = first.site?.manifest(of: first, canvases: canvases) {
             try add(bytes) { $0.path = path }
         }
-        if [.tables, .page, .iiif].contains(kind) { return pieces }
+        guard let file else { return pieces }
         markdown.finish()
         try write(markdown.take() + kind.gap(of: pageCount + 1 - nextPage) + kind.foot)
-        return [DocumentPiece(file: hasTableClass ? try declareTables() : Self.name, digest: digest)]
+        return [hasTableClass ? try declareTables(of: file) : DocumentPiece(file: Self.name, digest: file.digest)]
     }
 
     /// Copies hOCR with `ocr_table` among its capabilities: the head is written before all pages are known, and that of a
-    /// document without tables stays Tesseract's. Returns the name of the copy.
-    private func declareTables() throws(ExportError) -> String {
-        let (first, name): (CInt, String) = (descriptor, "document-with-tables")
-        defer { Glibc.close(first) }
-        try create(name)
-        guard lseek(first, 0, SEEK_SET) == 0 else { throw .system("\(label) cannot be read") }
+    /// document without tables stays Tesseract's. Returns the copy.
+    private func declareTables(of first: NewFile) throws(ExportError) -> DocumentPiece {
+        let name: String = "document-with-tables"
+        let copy = try NewFile(name, in: folder, name: label)
+        guard lseek(first.descriptor, 0, SEEK_SET) == 0 else { throw .system("\(label) cannot be read") }
         // Nil once the mark has been found. A source's name cannot contain the mark: its quotes are entities.
         var head: [UInt8]? = []
-        try FileDescriptor.readPieces(of: first, label) { piece throws(ExportError) in
-            guard var bytes = head.map({ $0 + piece }) else { return try write(piece) }
+        try FileDescriptor.readPieces(of: first.descriptor, label) { piece throws(ExportError) in
+            guard var bytes = head.map({ $0 + piece }) else { return try copy.write(piece) }
             guard let end = bytes.firstRange(of: "ocrp_wconf\"".utf8)?.upperBound else { return head = bytes }
             bytes.insert(contentsOf: " ocr_table".utf8, at: end - 1)
             head = nil
-            try write(bytes)
+            try copy.write(bytes)
         }
-        return name
+        return DocumentPiece(file: name, digest: copy.digest)
     }
 
     /// Forgets what was begun.
     func drop() {
-        close()
-        (partCount, pieces, register, manifest) = (0, [], Register(), nil)
+        (file, partCount, pieces, register, manifest) = (nil, 0, [], Register(), nil)
         markdown = MarkdownDocument(omitsRunningHeads: style.omitsRunningHeads)
-    }
-
-    func close() {
-        if descriptor >= 0 { Glibc.close(descriptor) }
-        descriptor = -1
     }
 }
 

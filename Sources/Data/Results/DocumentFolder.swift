@@ -27,12 +27,10 @@ package final class DocumentFolder {
     private let overwrites: Bool
     private let isBare: Bool
     private let base: [[UInt8]]
-    private let root: CInt
+    private let root: OpenFolder
     private let work: [UInt8]
     private let documents: SourceDocuments
     private var written: WrittenDocuments
-    /// The folder of the last document: the next one is most often in it as well.
-    private var cached: (components: [[UInt8]], descriptor: CInt)?
     private var origins: DocumentOrigins
     /// The status of each source in the current pass, by the hash of the source.
     private var statuses: [UInt64: SourceStatus] = [:]
@@ -67,27 +65,19 @@ package final class DocumentFolder {
         self.base = base.isEmpty ? [] : TreeName.components(of: SourceReference(bytes: base))
         work = path + Array("/.ocr-unfinished".utf8)
         try Self.make(path)
-        root = CPath.with(path) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        guard root >= 0 else { throw .system("the folder \(name) cannot be written") }
-        do throws(ExportError) {
-            guard flock(root, LOCK_EX | LOCK_NB) == 0 else {
-                throw ExportError(
-                    "\(name) is locked by another run", hint: "wait for it to finish, or choose another folder")
-            }
-            // What a writer left that was killed.
-            TemporaryTree.remove(work)
-            guard CPath.with(work, { mkdir($0, 0o700) }) == 0 else { throw .system("\(name) cannot be written") }
-            let folder = CPath.with(work) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-            guard folder >= 0 else { throw .system("\(name) cannot be written") }
-            defer { close(folder) }
-            let made: [TreeKind] = kinds.contains(.text) ? kinds : kinds + [.text]
-            documents = try SourceDocuments(made, style: style, work: folder, name: path)
-            origins = try DocumentOrigins(in: path)
-            written = try WrittenDocuments(in: root)
-        } catch {
-            OutputFile.release(root)
-            throw error
+        root = try OpenFolder(path, failure: "the folder \(name) cannot be written")
+        guard flock(root.descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            throw ExportError(
+                "\(name) is locked by another run", hint: "wait for it to finish, or choose another folder")
         }
+        // What a writer left that was killed.
+        TemporaryTree.remove(work)
+        guard CPath.with(work, { mkdir($0, 0o700) }) == 0 else { throw .unwritable(path) }
+        let folder = try OpenFolder(work, failure: "\(name) cannot be written")
+        let made: [TreeKind] = kinds.contains(.text) ? kinds : kinds + [.text]
+        documents = try SourceDocuments(made, style: style, work: folder, name: path)
+        origins = try DocumentOrigins(in: path)
+        written = try WrittenDocuments(in: root.descriptor)
     }
 
     /// Makes a folder, and those above it that are missing.
@@ -104,9 +94,7 @@ package final class DocumentFolder {
     deinit {
         // After a pass that broke off. Without these entries, the next run would make needless backups.
         try? save()
-        if let cached { close(cached.descriptor) }
         TemporaryTree.remove(work)
-        OutputFile.release(root)
     }
 
     /// Begins a pass; what one has left that broke off is forgotten.
@@ -135,7 +123,7 @@ package final class DocumentFolder {
     ///
     /// - Parameter job: that of the document's first row.
     package func hasPDF(of source: SourceReference, job: String, recipe: UInt64) -> Bool {
-        let components = TreeName.relativePath(of: source, below: base, .pdf, isBare: isBare, job: job)
+        let components = TreeName.path(of: source, below: base, .pdf, isBare: isBare, job: job)
         let document = Array(components.joined(separator: [Self.slash]))
         return written[Self.recipeKey(document)] == recipe && written[WrittenDocuments.key(document)] != nil
             && origins.byDocument[document]?.source == source && FileStatus(path + [Self.slash] + document) != nil
@@ -180,7 +168,7 @@ package final class DocumentFolder {
         guard written.isChanged || origins.isChanged else { return }
         try origins.save()
         try written.save(in: path)
-        guard folder_sync(root) == 0 else { throw .system("\(SourceReference(bytes: path).text) cannot be written") }
+        guard folder_sync(root.descriptor) == 0 else { throw .unwritable(path) }
     }
 
     // MARK: Stale documents
@@ -237,13 +225,13 @@ package final class DocumentFolder {
         else {
             return false
         }
-        guard CPath.with(name, { unlinkat(folder, $0, 0) }) == 0 else {
+        guard CPath.with(name, { unlinkat(folder.descriptor, $0, 0) }) == 0 else {
             throw .system("\(text(document)) cannot be removed")
         }
         origins.note(nil, of: document)
         while let last = components.popLast() {
             let parent = try open(components)
-            guard CPath.with(last, { unlinkat(parent, $0, AT_REMOVEDIR) }) == 0 else { break }
+            guard CPath.with(last, { unlinkat(parent.descriptor, $0, AT_REMOVEDIR) }) == 0 else { break }
         }
         return true
     }
@@ -256,8 +244,8 @@ package final class DocumentFolder {
     private func text(_ document: [UInt8]) -> String { SourceReference(bytes: path + [Self.slash] + document).text }
 
     /// Nil where there is no regular file to read.
-    private static func digest(of name: [UInt8], in folder: CInt) -> UInt64? {
-        try? FileDigest.of(name, in: folder).prefix
+    private static func digest(of name: [UInt8], in folder: OpenFolder) -> UInt64? {
+        try? FileDigest.of(name, in: folder.descriptor).prefix
     }
 
     /// Installs all finished documents of a source in the output folder.
@@ -265,7 +253,7 @@ package final class DocumentFolder {
         if finished.kind == .text {
             try keepModels(of: finished)
             guard kinds.contains(.text) else { return try hide(finished) }
-            unlinkat(root, FolderTexts.hiddenFile(of: finished.source), 0)
+            unlinkat(root.descriptor, FolderTexts.hiddenFile(of: finished.source), 0)
         }
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
         if finished.pieces.isEmpty {
@@ -281,9 +269,7 @@ package final class DocumentFolder {
         let whole: String = text(Array(name.utf8))
         guard let bytes = models?.pages.bytes, !bytes.isEmpty, (try? Files.read(whole, upTo: bytes.count + 1)) != bytes
         else { return }
-        try FileDescriptor.create("models", in: finished.folder, name: whole) { file throws(ExportError) in
-            try OutputFile.writeAll(bytes, to: file, name: Array(whole.utf8))
-        }
+        try NewFile("models", in: finished.folder, name: whole).write(bytes)
         try move("models", of: finished, toHidden: name)
     }
 
@@ -301,8 +287,8 @@ package final class DocumentFolder {
     private func move(_ file: String, of finished: SourceDocuments.Finished, toHidden name: String) throws(ExportError)
     {
         let hidden: Substring = name.prefix { $0 != "/" }
-        let folder: CInt = try open([Array(hidden.utf8)])
-        guard renameat(finished.folder, file, folder, String(name.dropFirst(hidden.count + 1))) == 0 else {
+        let folder: OpenFolder = try open([Array(hidden.utf8)])
+        guard finished.folder.move(file, to: Array(name.dropFirst(hidden.count + 1).utf8), in: folder) else {
             throw .system("\(text(Array(name.utf8))) cannot be written")
         }
     }
@@ -312,7 +298,7 @@ package final class DocumentFolder {
     private func install(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
         let components: [[UInt8]] =
             piece.path
-            ?? TreeName.relativePath(
+            ?? TreeName.path(
                 of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare,
                 job: finished.job)
         let name = components.last ?? []
@@ -333,7 +319,7 @@ package final class DocumentFolder {
             statuses[source] = .delivered(origin.content, first: finished.firstContent)
         }
         if isKept { return accept() }
-        if CPath.with(name, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 || errno != ENOENT {
+        if !folder.lacks(name) {
             // Written before, and not changed by a result since. Whoever edited it keeps that.
             if written[key] == digest { return accept() }
             let there = Self.digest(of: name, in: folder)
@@ -347,7 +333,8 @@ package final class DocumentFolder {
                     "\(TreeIndex.text(document)) is from \(earlier.source.text), not \(origin.source.text)")
             }
             var (old, new) = (stat(), stat())
-            _ = (CPath.with(name) { fstatat(folder, $0, &old, 0) }, fstatat(finished.folder, piece.file, &new, 0))
+            _ = CPath.with(name) { fstatat(folder.descriptor, $0, &old, 0) }
+            fstatat(finished.folder.descriptor, piece.file, &new, 0)
             let mayLosePages: Bool =
                 joined[source].map { $0 || earlier?.content != origin.content && new.st_size < old.st_size } ?? false
             if earlier == nil || there == nil || there != written[key] || mayLosePages || isUsers {
@@ -355,17 +342,16 @@ package final class DocumentFolder {
             }
             if isUsers { written.note(Self.editKey(document), 0) }
         }
-        let status = piece.file.withCString { from in
-            CPath.with(name) { renameat(finished.folder, from, folder, $0) }
+        guard finished.folder.move(piece.file, to: name, in: folder) else {
+            throw .unwritable(path + [Self.slash] + document)
         }
-        guard status == 0 else { throw .system("\(text(document)) cannot be written") }
         accept()
         report.written += 1
     }
 
     /// Keeps a file that is not known here under another name.
-    private func setAside(_ name: [UInt8], _ components: [[UInt8]], in folder: CInt) throws(ExportError) {
-        guard let other = OutputFile.setAside(name, in: folder) else {
+    private func setAside(_ name: [UInt8], _ components: [[UInt8]], in folder: OpenFolder) throws(ExportError) {
+        guard let other = OutputFile.setAside(name, in: folder.descriptor) else {
             throw .system("\(text(name)) is in the way")
         }
         let whole = components.dropLast() + [other]
@@ -373,27 +359,10 @@ package final class DocumentFolder {
     }
 
     /// The folder of a document, made where it is missing.
-    private func open(_ components: [[UInt8]]) throws(ExportError) -> CInt {
-        if let cached, cached.components == components { return cached.descriptor }
-        if let cached { close(cached.descriptor) }
-        cached = nil
-        var current = ".".withCString { openat(root, $0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        for component in components where current >= 0 {
-            let next = CPath.with(component) { name in
-                _ = mkdirat(current, name, 0o777)
-                return openat(current, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-            }
-            let code = errno
-            close(current)
-            guard next >= 0 else {
-                throw .system(
-                    "the folder \(text(Array(components.joined(separator: [Self.slash])))) cannot be created", code)
-            }
-            current = next
+    private func open(_ components: [[UInt8]]) throws(ExportError) -> OpenFolder {
+        try root.folder(components) { _ in
+            "the folder \(text(Array(components.joined(separator: [Self.slash])))) cannot be created"
         }
-        guard current >= 0 else { throw .system("the output folder cannot be opened") }
-        cached = (components, current)
-        return current
     }
 }
 
@@ -409,31 +378,26 @@ private struct WrittenDocuments {
     var isChanged: Bool { !unsaved.isEmpty }
 
     init(in folder: CInt) throws(ExportError) {
-        file = Self.name.withCString { openat(folder, $0, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o666) }
+        file = openat(folder, Self.name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o666)
         guard file >= 0 else { throw .system("\(Self.name) cannot be written") }
-        var kept = 0
-        var rest: [UInt8] = []
-        while true {
-            let piece: [UInt8]
-            do throws(Errno) {
-                piece = try FileDescriptor(rawValue: file).readSome(upTo: Self.recordByteCount << 12)
-            } catch {
-                close(file)
-                throw .system("\(Self.name) cannot be read", error.rawValue)
+        do throws(ExportError) {
+            var (rest, kept): ([UInt8], Int) = ([], 0)
+            try FileDescriptor.readPieces(of: file, Self.name) { piece throws(ExportError) in
+                rest += piece
+                let whole = rest.count / Self.recordByteCount * Self.recordByteCount
+                for start in stride(from: 0, to: whole, by: Self.recordByteCount) {
+                    digests[Self.number(rest[start..<(start + 8)])] = Self.number(rest[(start + 8)..<(start + 16)])
+                }
+                rest.removeFirst(whole)
+                kept += whole
             }
-            if piece.isEmpty { break }
-            rest += piece
-            let whole = rest.count / Self.recordByteCount * Self.recordByteCount
-            for start in stride(from: 0, to: whole, by: Self.recordByteCount) {
-                digests[Self.number(rest[start..<(start + 8)])] = Self.number(rest[(start + 8)..<(start + 16)])
+            // A record that a crash cut short.
+            guard ftruncate(file, off_t(kept)) == 0, lseek(file, 0, SEEK_END) >= 0 else {
+                throw .system("\(Self.name) cannot be written")
             }
-            rest.removeFirst(whole)
-            kept += whole
-        }
-        // A record that a crash cut short.
-        guard ftruncate(file, off_t(kept)) == 0, lseek(file, 0, SEEK_END) >= 0 else {
+        } catch {
             close(file)
-            throw .system("\(Self.name) cannot be written")
+            throw error
         }
     }
 
@@ -449,11 +413,7 @@ private struct WrittenDocuments {
         try OutputFile.writeAll(unsaved, to: file, name: folder + Array("/\(Self.name)".utf8))
     }
 
-    static func key(_ document: [UInt8]) -> UInt64 {
-        var digest = StreamDigest()
-        digest.update(document)
-        return digest.prefix
-    }
+    static func key(_ document: [UInt8]) -> UInt64 { StreamDigest(document).prefix }
 
     private static func number(_ bytes: ArraySlice<UInt8>) -> UInt64 {
         bytes.reversed().reduce(0) { $0 << 8 | UInt64($1) }

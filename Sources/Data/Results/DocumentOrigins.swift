@@ -36,24 +36,17 @@ struct DocumentOrigins {
         }
         defer { close(file) }
         var fields: [[UInt8]] = [[]]
-        var found: [[UInt8]: Origin] = [:]
         try FileDescriptor.readPieces(of: file, SourceReference(bytes: path).text) { piece throws(ExportError) in
             for byte in piece {
-                if byte != 0 {
-                    fields[fields.count - 1].append(byte)
-                } else if fields.count < Self.fieldCount {
-                    fields.append([])
-                } else {
-                    if Self.isInside(fields[0]),
-                        let content = UInt64(String(decoding: fields[2], as: UTF8.self), radix: 16)
-                    {
-                        found[fields[0]] = Origin(source: SourceReference(bytes: fields[1]), content: content)
-                    }
-                    fields = [[]]
+                if byte == 0 { fields.append([]) } else { fields[fields.count - 1].append(byte) }
+                guard fields.count > Self.fieldCount else { continue }
+                if Self.isInside(fields[0]), let content = UInt64(String(decoding: fields[2], as: UTF8.self), radix: 16)
+                {
+                    byDocument[fields[0]] = Origin(source: SourceReference(bytes: fields[1]), content: content)
                 }
+                fields = [[]]
             }
         }
-        byDocument = found
         isUntidy = fields != [[]]
     }
 
@@ -78,7 +71,7 @@ struct DocumentOrigins {
             try OutputFile.replace(path, with: byDocument.flatMap { Self.entry($0.key, $0.value) })
         } else if !unsaved.isEmpty {
             let file = CPath.with(path) { open($0, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0o666) }
-            guard file >= 0 else { throw .system("\(SourceReference(bytes: path).text) cannot be written") }
+            guard file >= 0 else { throw .unwritable(path) }
             defer { close(file) }
             // After a failed write, the end of the file is unknown.
             isUntidy = true

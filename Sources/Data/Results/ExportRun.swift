@@ -11,7 +11,11 @@ package final class ExportRun {
     package let plan: ExportPlan
     private let facts: ExportFacts
     private let writer: any ExportWriter
-    private let failures: FailureList
+    /// failures.jsonl: a line for each source of which something failed, was cancelled, was not read or got no PDF.
+    /// `node submit --manifest` takes it.
+    private let failures: OutputFile
+    private let failuresPath: [UInt8]
+    private var lastFailed: SourceReference?
     private var state: ExportState
     /// Of the row before.
     private var source: SourceReference?
@@ -32,8 +36,8 @@ package final class ExportRun {
         state = resuming ?? ExportState(identity: ExportIdentity(plan, facts))
         scratch = plan.path == nil ? try ScratchFolder() : nil
         let unwanted: [UInt8] = (scratch?.path ?? []) + "/failures.jsonl".utf8
-        failures = try FailureList(
-            path: plan.beside(".failures.jsonl") ?? plan.failuresPath ?? unwanted, keeping: state.failuresByteCount)
+        failuresPath = plan.beside(".failures.jsonl") ?? plan.failuresPath ?? unwanted
+        failures = try OutputFile(path: failuresPath, keeping: state.failuresByteCount)
         do throws(ExportError) {
             if plan.format == .sqlite, let path = plan.path ?? scratch?.database {
                 writer = try database(path, resuming)
@@ -52,10 +56,8 @@ package final class ExportRun {
     ) throws(ExportError) -> any ExportWriter {
         /// The one file.
         func stream() throws(ExportError) -> any ByteOutput {
-            let file =
-                if let output { output } else {
-                    try OutputFile(path: plan.path, keeping: resuming?.byteCount ?? 0) as any ByteOutput
-                }
+            let file: any ByteOutput =
+                if let output { output } else { try OutputFile(path: plan.path, keeping: resuming?.byteCount ?? 0) }
             return plan.isCompressed ? try ZstandardOutput(file) : file
         }
         if let format = plan.format.lines(facts, index: plan.index, isForExcel: plan.isForExcel) {
@@ -89,7 +91,10 @@ package final class ExportRun {
         if isNew, source != nil, (record.joined?.offset ?? 0) == 0, writer.isCheckpointDue { try checkpoint() }
         try writer.write(record)
         guard record.joined?.isRepeat != true else { return }
-        try failures.add(record)
+        if record.part.verdict.shortfall == .failed, record.source != lastFailed {
+            lastFailed = record.source
+            try failures.write(record.failureLine)
+        }
         state.tally.add(record, isNewSource: isNew)
         if plan.format == .tables { state.tally.addTables(record.result?.tableCount ?? 0) }
         state.source = record.source.bytes
@@ -112,7 +117,7 @@ package final class ExportRun {
         let (plan, facts, tally, digest) = (plan, facts, tally, failures.digest)
         let closing = ExportTrailer(
             manifest: { ManifestText.json(plan, facts, tally, $0, failures: digest) },
-            failures: failures.partialPath)
+            failures: OutputFile.partialName(for: failuresPath))
         let files = try writer.finish(closing)
         // A database is not written from start to end.
         if plan.format == .sqlite, let path = scratch?.database { try copy(path) }
@@ -168,6 +173,10 @@ package final class ScratchFolder: Sendable {
     deinit {
         handOver()
         TemporaryTree.remove(path)
+    }
+
+    func open() throws(ExportError) -> OpenFolder {
+        try OpenFolder(path, failure: "\(SourceReference(bytes: path).text) cannot be written")
     }
 
     /// Leaves it to another process to remove the folder, should this one end at once.

@@ -148,40 +148,15 @@ package struct ExportTally: Codable, Hashable, Sendable {
     }
 }
 
-/// failures.jsonl: a line for each source of which something failed, was cancelled, was not read or got no PDF.
-/// `node submit --manifest` takes it.
-final class FailureList {
-    let path: [UInt8]
-    private let file: OutputFile
-    private var last: SourceReference?
-
-    /// - Parameters:
-    ///   - path: becomes the list at the end; PATH.partial until then.
-    ///   - kept: bytes of an earlier PATH.partial that stay.
-    init(path: [UInt8], keeping kept: Int) throws(ExportError) {
-        self.path = path
-        file = try OutputFile(path: path, keeping: kept)
+extension ExportRecord {
+    /// Its line in failures.jsonl.
+    var failureLine: [UInt8] {
+        JSONValue.object([
+            ("source", .text(source.text)), ("language", .text(language)),
+            ("reason", JSONValue(failure?.text ?? damageReason ?? outcome.name)), ("outcome", .text(outcome.name)),
+            ("job", .text(job)), ("page", JSONValue(page)), ("attempts", JSONValue(attempts)),
+        ]).bytes
     }
-
-    var digest: StreamDigest { file.digest }
-    var partialPath: [UInt8] { OutputFile.partialName(for: path) }
-
-    func add(_ record: ExportRecord) throws(ExportError) {
-        guard record.part.verdict.shortfall == .failed, record.source != last else { return }
-        last = record.source
-        let line: JSONValue = .object([
-            ("source", .text(record.source.text)), ("language", .text(record.language)),
-            ("reason", JSONValue(record.failure?.text ?? record.damageReason ?? record.outcome.name)),
-            ("outcome", .text(record.outcome.name)),
-            ("job", .text(record.job)), ("page", JSONValue(record.page)), ("attempts", JSONValue(record.attempts)),
-        ])
-        try file.write(line.bytes)
-    }
-
-    func synchronise() throws(ExportError) { try file.synchronise() }
-    func finish() throws(ExportError) { try file.finish() }
-    func abandon() { file.abandon() }
-    func suspend() { file.suspend() }
 }
 
 /// manifest.json
@@ -204,7 +179,7 @@ enum ManifestText {
         ]
         switch files {
         case .stream(let digest): list.append(file(name, digest))
-        case .tree(let tree, let index), .archive(let tree, let index, _):
+        case .tree(let tree, let index):
             members += [("documents", JSONValue(tree.fileCount)), ("document_bytes", JSONValue(tree.byteCount))]
             list.append(file(.text(TreeName.index), index))
         }

@@ -14,6 +14,11 @@ extension ExportError {
     package static func system(_ what: String, _ code: CInt = errno) -> ExportError {
         ExportError("\(what): \(Errno(rawValue: code).reason)")
     }
+
+    /// "PATH cannot be written: no space left on device".
+    package static func unwritable(_ path: [UInt8], _ code: CInt = errno) -> ExportError {
+        system("\(SourceReference(bytes: path).text) cannot be written", code)
+    }
 }
 
 /// Takes the rows of one export, those of a source one after the other. Call `write` for each, then `finish` once; or
@@ -43,7 +48,6 @@ package enum ExportFiles: Sendable {
     case stream(StreamDigest)
     /// A folder, or an archive of one.
     case tree(TreeFiles, index: StreamDigest)
-    case archive(TreeFiles, index: StreamDigest, whole: StreamDigest)
 }
 
 /// What a writer is given at the end of an export.
@@ -52,12 +56,6 @@ package struct ExportTrailer {
     let manifest: (ExportFiles) -> [UInt8]
     /// The file that holds failures.jsonl.
     let failures: [UInt8]
-
-    func copyFailures(to target: CInt) throws(ExportError) {
-        try FileDescriptor.readPieces(of: failures, TreeName.failures) { piece throws(ExportError) in
-            try OutputFile.writeAll(piece, to: target, name: Array(TreeName.failures.utf8))
-        }
-    }
 }
 
 /// The formats of `node export`.
@@ -79,16 +77,13 @@ package enum ExportFormat: String, CaseIterable, Sendable {
     /// Whether the format can be written to standard output.
     package var isStream: Bool { lines(ExportFacts()) != nil }
 
-    /// A name that an index of OpenSearch can have.
-    package static func indexName(_ text: String) -> String { BulkFormat.indexName(text) }
-
     /// How rows become lines; nil for formats that are none.
     package func lines(_ facts: ExportFacts, index: String? = nil, isForExcel: Bool = false) -> (any LineFormat)? {
         switch self {
         case .jsonl: JSONLinesFormat()
         case .pages: PagesFormat()
         case .csv: CSVFormat(isForExcel: isForExcel)
-        case .opensearch: BulkFormat(index: index ?? BulkFormat.indexName(facts.batch))
+        case .opensearch: BulkFormat(index: index ?? Self.indexName(facts.batch))
         case .dolma: DolmaFormat(added: facts.created)
         case .text, .hocr, .alto, .tsv, .words, .pdf, .tables, .markdown, .page, .iiif, .sqlite: nil
         }
@@ -131,15 +126,5 @@ extension FileDescriptor {
         guard file >= 0 else { throw .system("\(name) cannot be read") }
         defer { Glibc.close(file) }
         try readPieces(of: file, name, body)
-    }
-
-    /// Has `body` write a file of an open folder, which replaces any earlier one. `name` is for messages.
-    static func create<Value>(
-        _ file: String, in folder: CInt, name: String? = nil, _ body: (CInt) throws(ExportError) -> Value
-    ) throws(ExportError) -> Value {
-        let target: CInt = openat(folder, file, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
-        guard target >= 0 else { throw .system("\(name ?? file) cannot be written") }
-        defer { Glibc.close(target) }
-        return try body(target)
     }
 }

@@ -46,15 +46,12 @@ final class LineWriter: ExportWriter {
         try writeHead()
         if record.document != source { try endSource() }
         source = record.document
-        let bytes = format.render(record)
-        byteCount += bytes.count
-        try output.write(bytes)
+        try write(format.render(record))
     }
 
-    private func endSource() throws(ExportError) {
-        guard source != nil else { return }
-        source = nil
-        let bytes = format.endSource()
+    private func endSource() throws(ExportError) { if source.take() != nil { try write(format.endSource()) } }
+
+    private func write(_ bytes: [UInt8]) throws(ExportError) {
         byteCount += bytes.count
         try output.write(bytes)
     }
@@ -172,7 +169,9 @@ struct BulkFormat: LineFormat {
         }
         return lines
     }
+}
 
+extension ExportFormat {
     /// A name that an index can have: lower case, without the characters that OpenSearch refuses, not beginning with one
     /// that it refuses there, at most 255 bytes.
     package static func indexName(_ batch: String) -> String {
@@ -197,7 +196,6 @@ struct DolmaFormat: LineFormat {
         var damaged = 0
         var unread = 0
         var missing = 0
-        let language: String
         let record: ExportRecord
     }
 
@@ -220,7 +218,7 @@ struct DolmaFormat: LineFormat {
             bytes += Array(#"{"id":"#.utf8)
             JSONValue.text(record.job).write(to: &bytes)
             bytes += Array(#","text":""#.utf8)
-            open = Open(missing: missing, language: record.language, record: record)
+            open = Open(missing: missing, record: record)
         } else {
             bytes += Array(#"\f"#.utf8)
         }
@@ -238,7 +236,7 @@ struct DolmaFormat: LineFormat {
         defer { (open, missing) = (nil, 0) }
         guard let open, let result = open.record.result else { return [] }
         let metadata: JSONValue = .object([
-            ("path", .text(open.record.document.text)), ("language", .text(open.language)),
+            ("path", .text(open.record.document.text)), ("language", .text(open.record.language)),
             ("pages", JSONValue(open.pages)), ("words", JSONValue(open.words)),
             ("missing_parts", JSONValue(open.missing)),
             ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),

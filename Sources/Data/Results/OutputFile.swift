@@ -87,9 +87,7 @@ package final class OutputFile: ByteOutput {
     package func synchronise() throws(ExportError) {
         try flush()
         guard let path else { return }
-        guard fdatasync(descriptor) == 0 else {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written")
-        }
+        guard fdatasync(descriptor) == 0 else { throw .unwritable(path) }
     }
 
     static func writeAll(_ bytes: [UInt8], to descriptor: CInt, name: [UInt8]?) throws(ExportError) {
@@ -110,7 +108,7 @@ package final class OutputFile: ByteOutput {
         do throws(Errno) {
             try file?.commit()
         } catch {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written", error.rawValue)
+            throw .unwritable(path, error.rawValue)
         }
         (file, isFinished) = (nil, true)
     }

@@ -2,7 +2,6 @@
 // standard output.
 
 import ClusterModel
-internal import Glibc
 import SystemPackage
 
 /// Puts the rows of each source together into one document of each kind, and hands these over.
@@ -17,13 +16,13 @@ final class SourceDocuments {
         /// That of its first file, which is what versions before 0.4.0 recorded.
         let firstContent: UInt64
         let kind: TreeKind
-        let folder: CInt
+        let folder: OpenFolder
         let pieces: [DocumentPiece]
         /// Of a PDF that was put together; without a path, the file is empty and the document is there already.
         let assembled: AssembledPDF?
     }
 
-    private let parts: [(kind: TreeKind, folder: CInt, document: DocumentFile)]
+    private let parts: [(kind: TreeKind, folder: OpenFolder, document: DocumentFile)]
     private var rows: [ExportRecord] = []
     /// Whether a file that lacks parts, or has pending ones, gets its documents too.
     var acceptsUnfinished: Bool = false
@@ -32,27 +31,11 @@ final class SourceDocuments {
     ///   - kinds: each once.
     ///   - work: an open folder for files that are not finished; it gets a folder for each kind.
     ///   - name: the path that errors name.
-    init(_ kinds: [TreeKind], style: DocumentStyle, work: CInt, name: [UInt8]) throws(ExportError) {
-        var parts: [(TreeKind, CInt, DocumentFile)] = []
-        for kind in kinds {
-            let folder = kind.rawValue.withCString { name in
-                _ = mkdirat(work, name, 0o700)
-                return openat(work, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-            }
-            guard folder >= 0 else {
-                let code = errno
-                for part in parts { close(part.1) }
-                throw .system("\(SourceReference(bytes: name).text) cannot be written", code)
-            }
-            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, folderPath: name, style: style)))
-        }
-        self.parts = parts
-    }
-
-    deinit {
-        for part in parts {
-            part.document.close()
-            close(part.folder)
+    init(_ kinds: [TreeKind], style: DocumentStyle, work: OpenFolder, name: [UInt8]) throws(ExportError) {
+        let failure: String = "\(SourceReference(bytes: name).text) cannot be written"
+        parts = try kinds.map { kind throws(ExportError) in
+            let folder: OpenFolder = try work.folder([Array(kind.rawValue.utf8)], permissions: 0o700) { _ in failure }
+            return (kind, folder, DocumentFile(kind: kind, folder: folder, folderPath: name, style: style))
         }
     }
 
@@ -93,7 +76,6 @@ final class SourceDocuments {
         rows = []
         for part in parts { part.document.drop() }
     }
-
 }
 
 extension JobResult {
@@ -130,10 +112,7 @@ package final class DocumentStream {
         self.output = output
         tables = kind == .tables ? TableStream(style: style, acceptsUnfinished: acceptsUnfinished, to: output) : nil
         scratch = try ScratchFolder()
-        let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        guard work >= 0 else { throw .system("\(SourceReference(bytes: scratch.path).text) cannot be written") }
-        defer { close(work) }
-        documents = try SourceDocuments([kind], style: style, work: work, name: scratch.path)
+        documents = try SourceDocuments([kind], style: style, work: try scratch.open(), name: scratch.path)
         documents.acceptsUnfinished = acceptsUnfinished
         self.kind = kind
         self.style = style
@@ -179,7 +158,8 @@ package final class DocumentStream {
         for piece in finished.pieces {
             if count > 0 { try separate() }
             documentCount += 1
-            try FileDescriptor.readPieces(of: Array(piece.file.utf8), in: finished.folder, "a document", output.write)
+            try FileDescriptor.readPieces(
+                of: Array(piece.file.utf8), in: finished.folder.descriptor, "a document", output.write)
         }
     }
 

@@ -10,7 +10,7 @@ final class TarWriter: ExportWriter {
     private let output: any ByteOutput
     private let kind: TreeKind
     private let scratch: ScratchFolder
-    private let folder: CInt
+    private let folder: OpenFolder
     private let index: TreeIndex
     private let document: DocumentFile
     private var rows: [ExportRecord] = []
@@ -24,15 +24,9 @@ final class TarWriter: ExportWriter {
         self.output = output
         self.kind = kind
         scratch = try ScratchFolder()
-        folder = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        guard folder >= 0 else { throw .system("a temporary folder cannot be opened") }
+        folder = try scratch.open()
         index = try TreeIndex(path: scratch.path + Array("/index".utf8))
         document = DocumentFile(kind: kind, folder: folder, folderPath: scratch.path, style: style)
-    }
-
-    deinit {
-        document.close()
-        close(folder)
     }
 
     // An interrupted archive restarts from the beginning: its index and its last document are not in it yet.
@@ -52,9 +46,8 @@ final class TarWriter: ExportWriter {
         let named = pieces.map { (piece: $0, path: path(of: $0, first)) }
         try index.add(rows, files: named)
         for (piece, path) in named {
-            try add(
-                Array(piece.file.utf8), in: folder, as: Array(path.joined(separator: [UInt8(ascii: "/")])),
-                piece.digest.byteCount)
+            let name = Array(path.joined(separator: [UInt8(ascii: "/")]))
+            try add(Array(piece.file.utf8), in: folder.descriptor, as: name, piece.digest.byteCount)
             files.add(piece.digest.byteCount)
         }
     }
@@ -85,10 +78,8 @@ final class TarWriter: ExportWriter {
 
     func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try endSource()
-        let digest: StreamDigest = try FileDescriptor.create(TreeName.index, in: folder) { target throws(ExportError) in
-            try index.finish(dropping: 0, into: target)
-        }
-        try add(Array(TreeName.index.utf8), in: folder, as: Array(TreeName.index.utf8), digest.byteCount)
+        let digest: StreamDigest = try index.finish(dropping: 0, in: folder)
+        try add(Array(TreeName.index.utf8), in: folder.descriptor, as: Array(TreeName.index.utf8), digest.byteCount)
         let failures: StreamDigest = try FileDigest.of(closing.failures, TreeName.failures)
         try add(closing.failures, in: AT_FDCWD, as: Array(TreeName.failures.utf8), failures.byteCount)
         let manifest = closing.manifest(.tree(files, index: digest))
@@ -97,7 +88,7 @@ final class TarWriter: ExportWriter {
         try output.write(TarText.padding(manifest.count))
         try output.write([UInt8](repeating: 0, count: 1_024))
         try output.finish()
-        return .archive(files, index: digest, whole: output.digest)
+        return .tree(files, index: digest)
     }
 
     func abandon() { output.abandon() }

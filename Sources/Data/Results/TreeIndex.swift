@@ -20,10 +20,10 @@ final class TreeIndex {
         self.path = path
         byteCount = kept
         descriptor = CPath.with(path) { open($0, O_RDWR | O_CREAT | O_CLOEXEC, 0o666) }
-        guard descriptor >= 0 else { throw .system("\(SourceReference(bytes: path).text) cannot be written") }
+        guard descriptor >= 0 else { throw .unwritable(path) }
         try entries(from: kept) { _, components in if !components.isEmpty { dropped(components) } }
         guard ftruncate(descriptor, off_t(kept)) == 0, lseek(descriptor, 0, SEEK_END) == off_t(kept) else {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written")
+            throw .unwritable(path)
         }
     }
 
@@ -80,9 +80,7 @@ final class TreeIndex {
     }
 
     func synchronise() throws(ExportError) {
-        guard fdatasync(descriptor) == 0 else {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written")
-        }
+        guard fdatasync(descriptor) == 0 else { throw .unwritable(path) }
     }
 
     /// Calls `body` with each entry from an offset on; one that is not complete ends them.
@@ -114,25 +112,22 @@ final class TreeIndex {
         }
     }
 
-    /// Writes index.jsonl to an open file. Returns its digest.
+    /// Writes index.jsonl into a folder. Returns its digest.
     /// - Parameter dropping: leading components that all paths have in common.
-    func finish(dropping: Int, into target: CInt) throws(ExportError) -> StreamDigest {
-        var digest = StreamDigest()
+    func finish(dropping: Int, in folder: OpenFolder) throws(ExportError) -> StreamDigest {
+        let file = try NewFile(TreeName.index, in: folder)
         var lines: [UInt8] = []
-        let name = Array(TreeName.index.utf8)
         try entries(from: 0) { json, components throws(ExportError) in
             lines += Array(#"{"file":"#.utf8)
             let relative = Array(components.dropFirst(dropping).joined(separator: [UInt8(ascii: "/")]))
             (components.isEmpty ? JSONValue.null : .text(Self.text(relative))).write(to: &lines)
             lines += Array(",".utf8) + json.dropFirst() + [0x0A]
             guard lines.count >= 64 << 10 else { return }
-            digest.update(lines)
-            try OutputFile.writeAll(lines, to: target, name: name)
+            try file.write(lines)
             lines = []
         }
-        digest.update(lines)
-        try OutputFile.writeAll(lines, to: target, name: name)
-        return digest
+        try file.write(lines)
+        return file.digest
     }
 
     /// A relative path as text; percent-encoded like `SourceReference.text`, without its scheme, where it is not UTF-8.
@@ -156,18 +151,13 @@ extension JobResult {
 /// Removal of a folder that an export began.
 enum TemporaryTree {
     /// Removes everything below `path` and itself, without following links. What cannot be removed stays.
-    static func remove(_ path: [UInt8]) {
-        let descriptor = CPath.with(path) { open($0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) }
-        if descriptor >= 0 { empty(descriptor) }
-        CPath.with(path) { _ = rmdir($0) }
-    }
-
-    /// Removes what is in an open directory, and closes it.
-    private static func empty(_ descriptor: CInt) {
-        guard let stream = fdopendir(descriptor) else {
-            close(descriptor)
-            return
-        }
+    ///
+    /// - Parameter parent: the open folder that a relative `path` is in.
+    static func remove(_ path: [UInt8], in parent: CInt = AT_FDCWD) {
+        defer { CPath.with(path) { _ = unlinkat(parent, $0, AT_REMOVEDIR) } }
+        let descriptor = CPath.with(path) { openat(parent, $0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) }
+        guard descriptor >= 0 else { return }
+        guard let stream = fdopendir(descriptor) else { return _ = close(descriptor) }
         defer { closedir(stream) }
         var folders: [[UInt8]] = []
         while let entry = readdir(stream) {
@@ -175,12 +165,6 @@ enum TemporaryTree {
             if name == Array(".".utf8) || name == Array("..".utf8) { continue }
             if CPath.with(name, { unlinkat(descriptor, $0, 0) }) != 0 { folders.append(name) }
         }
-        for folder in folders {
-            let child = CPath.with(folder) {
-                openat(descriptor, $0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-            }
-            if child >= 0 { empty(child) }
-            CPath.with(folder) { _ = unlinkat(descriptor, $0, AT_REMOVEDIR) }
-        }
+        for folder in folders { remove(folder, in: descriptor) }
     }
 }

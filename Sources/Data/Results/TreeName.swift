@@ -48,20 +48,12 @@ enum TreeName {
         return shortened(name, reserving: ending.count) + ending
     }
 
-    /// The whole path of a source's document, as components, where nobody can be asked whether it is free: what was altered
-    /// on the way from the source's own path has the job in its name.
-    static func path(
-        of source: SourceReference, _ kind: TreeKind, piece: String = "", isBare: Bool = false, job: String
-    ) -> [[UInt8]] {
-        relativePath(of: source, below: [], kind, piece: piece, isBare: isBare, job: job)
-    }
-
     /// Returns the components of the path of a source's document, relative to an output folder that mirrors the tree
-    /// below `base`. A source outside `base` keeps its whole path. As in `path`, a name that had to be altered includes
-    /// the job.
-    static func relativePath(
-        of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, piece: String = "", isBare: Bool = false,
-        job: String
+    /// below `base`. A source outside `base` keeps its whole path. Nobody can be asked whether the path is free, so what was
+    /// altered on the way from the source's own path has the job in its name.
+    static func path(
+        of source: SourceReference, below base: [[UInt8]] = [], _ kind: TreeKind, piece: String = "",
+        isBare: Bool = false, job: String
     ) -> [[UInt8]] {
         let parts = components(of: source)
         let isBelow = parts.count > base.count && parts.starts(with: base)
@@ -89,8 +81,7 @@ enum TreeName {
         // Not inside of a UTF-8 character.
         while let last = cut.last, last & 0xC0 == 0x80 { cut.removeLast() }
         if let last = cut.last, last & 0xC0 == 0xC0 { cut.removeLast() }
-        let digits = String(hash(name), radix: 16)
-        return cut + [UInt8(ascii: "~")] + Array((String(repeating: "0", count: 16 - digits.count) + digits).utf8)
+        return cut + "~".utf8 + Bits128(high: hash(name), low: 0).hex.utf8.prefix(16)
     }
 
     /// FNV-1a, 64 bits: tells long names apart, and is the same in every run.
@@ -113,7 +104,4 @@ extension SourceReference {
 
     /// The last component of its path.
     var lastName: String { SourceReference(bytes: TreeName.components(of: asUploaded).last ?? []).text }
-
-    /// The path of this source's PDF below a folder, by its whole name.
-    package func pdfPath(job: String) -> [[UInt8]] { TreeName.path(of: self, .pdf, job: job) }
 }

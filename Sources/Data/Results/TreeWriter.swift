@@ -18,13 +18,13 @@ final class TreeWriter: ExportWriter {
     private let overwrites: Bool
     private let isBare: Bool
     private let temporary: [UInt8]
-    private var root: CInt = -1
+    private let root: OpenFolder
+    /// The folder in `root` that has the documents.
+    private let tree: OpenFolder
     private let index: TreeIndex
     private let document: DocumentFile
     /// Components that the folders of all sources have in common; nil before the first.
     private var common: [[UInt8]]?
-    /// The folder of the last file: the next one is most often in it as well.
-    private var cached: (components: [[UInt8]], descriptor: CInt)?
     /// The jobs of the source whose rows are coming.
     private var rows: [ExportRecord] = []
     private var files = TreeFiles()
@@ -53,25 +53,17 @@ final class TreeWriter: ExportWriter {
         }
         root = try Self.openRoot(temporary, name: name, isKept: resuming != nil)
         // The tree replaces the folder, so it has to inherit the group with which that was shared.
-        if let replaced, replaced.permissions & S_ISGID != 0, fchown(root, .max, replaced.group) == 0 {
-            fchmod(root, S_ISGID | S_IRWXU)
+        if let replaced, replaced.permissions & S_ISGID != 0, fchown(root.descriptor, .max, replaced.group) == 0 {
+            fchmod(root.descriptor, S_ISGID | S_IRWXU)
         }
-        let tree = resuming?.tree
-        let root = root
-        do throws(ExportError) {
-            index = try TreeIndex(
-                path: temporary + Array("/index".utf8), keeping: tree?.indexByteCount ?? 0,
-                dropped: { CPath.with(Self.inTree($0)) { _ = unlinkat(root, $0, 0) } })
-            guard "tree".withCString({ mkdirat(root, $0, 0o777) }) == 0 || errno == EEXIST else {
-                throw .system("\(name) cannot be written")
-            }
-        } catch {
-            close(root)
-            throw error
+        let saved: ExportState.Tree? = resuming?.tree
+        index = try TreeIndex(path: temporary + Array("/index".utf8), keeping: saved?.indexByteCount ?? 0) { [root] in
+            CPath.with(Self.inTree($0)) { _ = unlinkat(root.descriptor, $0, 0) }
         }
+        tree = try root.folder([Array("tree".utf8)]) { _ in "\(name) cannot be written" }
         document = DocumentFile(kind: kind, folder: root, folderPath: temporary, style: style)
-        common = tree?.common
-        files = tree?.files ?? TreeFiles()
+        common = saved?.common
+        files = saved?.files ?? TreeFiles()
     }
 
     private static func inTree(_ components: [[UInt8]]) -> [UInt8] {
@@ -83,26 +75,20 @@ final class TreeWriter: ExportWriter {
     }
 
     /// The open folder PATH.partial, held by this export only.
-    private static func openRoot(_ path: [UInt8], name: String, isKept: Bool) throws(ExportError) -> CInt {
-        func opened() throws(ExportError) -> CInt {
-            guard CPath.with(path, { mkdir($0, 0o777) }) == 0 || errno == EEXIST else {
-                throw .system("\(name) cannot be written")
-            }
-            let root = CPath.with(path) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-            guard root >= 0 else { throw .system("\(name) cannot be written") }
-            guard flock(root, LOCK_EX | LOCK_NB) == 0 else {
-                close(root)
-                throw ExportError(
-                    "\(name) is locked by another export", hint: "wait for it to finish, or choose another folder")
-            }
-            return root
+    private static func openRoot(_ path: [UInt8], name: String, isKept: Bool) throws(ExportError) -> OpenFolder {
+        guard CPath.with(path, { mkdir($0, 0o777) }) == 0 || errno == EEXIST else {
+            throw .system("\(name) cannot be written")
         }
-        let root = try opened()
+        let root = try OpenFolder(path, failure: "\(name) cannot be written")
+        guard flock(root.descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            throw ExportError(
+                "\(name) is locked by another export", hint: "wait for it to finish, or choose another folder")
+        }
         if isKept { return root }
         // What an export left that does not go on.
         TemporaryTree.remove(path)
-        OutputFile.release(root)
-        return try opened()
+        flock(root.descriptor, LOCK_UN)
+        return try openRoot(path, name: name, isKept: true)
     }
 
     // MARK: Rows
@@ -114,9 +100,7 @@ final class TreeWriter: ExportWriter {
     func checkpoint(_ state: inout ExportState) throws(ExportError) {
         try endSource()
         try index.synchronise()
-        guard folder_sync(root) == 0 else {
-            throw .system("\(SourceReference(bytes: temporary).text) cannot be written")
-        }
+        guard folder_sync(root.descriptor) == 0 else { throw .unwritable(temporary) }
         waiting = TreeFiles()
         state.tree = ExportState.Tree(indexByteCount: index.byteCount, common: common, files: files)
     }
@@ -138,14 +122,13 @@ final class TreeWriter: ExportWriter {
         let parts: [[UInt8]] = pieces[0].path ?? TreeName.components(of: first.document.asUploaded)
         let placed = try open(Array(parts.dropLast()))
         let named = try pieces.map { piece throws(ExportError) in
-            (piece: piece, name: try freeName(parts.last ?? [], piece, for: first, in: placed.descriptor))
+            (piece: piece, name: try freeName(parts.last ?? [], piece, for: first, in: placed.folder))
         }
         try index.add(rows, files: named.map { ($0.piece, placed.components + [$0.name]) })
         for (piece, name) in named {
-            let status = piece.file.withCString { from in
-                CPath.with(name) { renameat(root, from, placed.descriptor, $0) }
+            guard root.move(piece.file, to: name, in: placed.folder) else {
+                throw .system("the document of \(first.source.text) cannot be written")
             }
-            guard status == 0 else { throw .system("the document of \(first.source.text) cannot be written") }
             files.add(piece.digest.byteCount)
             waiting.add(piece.digest.byteCount)
         }
@@ -153,54 +136,32 @@ final class TreeWriter: ExportWriter {
 
     /// A name that no document has yet. Two sources never share one, whatever they are called.
     private func freeName(
-        _ name: [UInt8], _ piece: DocumentPiece, for record: ExportRecord, in folder: CInt
+        _ name: [UInt8], _ piece: DocumentPiece, for record: ExportRecord, in folder: OpenFolder
     ) throws(ExportError) -> [UInt8] {
         if let name = piece.path?.last { return name }
         let candidates = [
             nil, String(record.job.prefix(16)), record.job,
         ].map { TreeName.file(name, kind, piece: piece.nameMark, isBare: isBare, distinguishedBy: $0) }
-        for candidate in candidates {
-            if CPath.with(candidate, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) != 0 {
-                if errno == ENOENT { return candidate }
-                break
-            }
-        }
+        if let free = candidates.first(where: folder.lacks) { return free }
         throw .system("the document of \(record.source.text) cannot be written")
     }
 
     /// The folder for a source's folder, made where it is missing.
-    private func open(_ wanted: [[UInt8]]) throws(ExportError) -> (components: [[UInt8]], descriptor: CInt) {
+    private func open(_ wanted: [[UInt8]]) throws(ExportError) -> (components: [[UInt8]], folder: OpenFolder) {
         let components: [[UInt8]] = kind == .iiif ? wanted : wanted.map { TreeName.folder($0, kind) }
-        if let cached, cached.components == components { return cached }
-        if let cached { close(cached.descriptor) }
-        cached = nil
-        var current = "tree".withCString { openat(root, $0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        for component in components {
-            let next = CPath.with(component) { name in
-                _ = mkdirat(current, name, 0o777)
-                return openat(current, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-            }
-            let code = errno
-            if current >= 0 { close(current) }
-            current = next
-            guard current >= 0 else {
-                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be created", code)
-            }
-        }
-        guard current >= 0 else { throw .system("the output folder cannot be opened") }
-        cached = (components, current)
-        return (components, current)
+        return (
+            components,
+            try tree.folder(components) { "the folder \(String(decoding: $0, as: UTF8.self)) cannot be created" }
+        )
     }
 
     // MARK: The end
 
     func finish(_ closing: ExportTrailer) throws(ExportError) -> ExportFiles {
         try endSource()
-        if let cached { close(cached.descriptor) }
-        cached = nil
         // A path may be too long to be looked up in one call.
         let isWhole: Bool = try index.allDocuments {
-            CPath.with(Self.inTree($0)) { faccessat(root, $0, F_OK, 0) == 0 || errno != ENOENT }
+            CPath.with(Self.inTree($0)) { faccessat(root.descriptor, $0, F_OK, 0) == 0 || errno != ENOENT }
         }
         guard isWhole else {
             let name: String = SourceReference(bytes: temporary).text
@@ -209,23 +170,12 @@ final class TreeWriter: ExportWriter {
         let prefix = (common ?? []).map { TreeName.folder($0, kind) }
         let top = Self.inTree(prefix)
         // A batch without a single document still has a folder, with its index.
-        let folder = try open(common ?? []).descriptor
-        let digest = try FileDescriptor.create(TreeName.index, in: folder) { target throws(ExportError) in
-            try index.finish(dropping: prefix.count, into: target)
-        }
-        let made = ExportFiles.tree(files, index: digest)
-        let manifest = closing.manifest(made)
-        try FileDescriptor.create(TreeName.manifest, in: folder) { target throws(ExportError) in
-            try OutputFile.writeAll(manifest, to: target, name: Array(TreeName.manifest.utf8))
-        }
-        try FileDescriptor.create(TreeName.failures, in: folder) { target throws(ExportError) in
-            try closing.copyFailures(to: target)
-        }
-        guard folder_sync(root) == 0 else {
-            throw .system("\(SourceReference(bytes: temporary).text) cannot be written")
-        }
-        close(folder)
-        cached = nil
+        let folder: OpenFolder = try open(common ?? []).folder
+        let made = ExportFiles.tree(files, index: try index.finish(dropping: prefix.count, in: folder))
+        try NewFile(TreeName.manifest, in: folder).write(closing.manifest(made))
+        try FileDescriptor.readPieces(
+            of: closing.failures, TreeName.failures, NewFile(TreeName.failures, in: folder).write)
+        guard folder_sync(root.descriptor) == 0 else { throw .unwritable(temporary) }
         try publish(top)
         // The index and the empty folders above the common one.
         abandon()
@@ -236,7 +186,7 @@ final class TreeWriter: ExportWriter {
     private func publish(_ top: [UInt8]) throws(ExportError) {
         let name: String = SourceReference(bytes: path).text
         func move() -> Bool {
-            CPath.with(top, { from in CPath.with(path) { renameat(root, from, AT_FDCWD, $0) } }) == 0
+            CPath.with(top, { from in CPath.with(path) { renameat(root.descriptor, from, AT_FDCWD, $0) } }) == 0
         }
         if move() { return }
         guard errno == ENOTEMPTY || errno == EEXIST else { throw .system("\(name) cannot be written") }
@@ -262,11 +212,8 @@ final class TreeWriter: ExportWriter {
     }
 
     func suspend() {
-        if let cached { close(cached.descriptor) }
-        cached = nil
-        document.close()
-        if root >= 0 { OutputFile.release(root) }
-        root = -1
+        document.drop()
+        flock(root.descriptor, LOCK_UN)
     }
 }
 

@@ -71,7 +71,7 @@ package final class IIIFSite: Hashable, Sendable {
     private func path(of first: ExportRecord, mark: String = "") -> [[UInt8]] {
         let folder: [[UInt8]] = TreeName.components(of: first.document).dropLast()
         let isBelow: Bool = folder.starts(with: root)
-        return TreeName.relativePath(
+        return TreeName.path(
             of: first.document, below: isBelow ? root : folder, .iiif,
             piece: isBelow ? mark : "~\(first.job.prefix(16))\(mark)", job: first.job)
     }

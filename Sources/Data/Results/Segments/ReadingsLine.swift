@@ -5,35 +5,6 @@
 
 import ClusterModel
 
-/// The fields of a segment line that describe fallback readings, either of a page or of a single reading.
-struct ReadingFields: Decodable {
-    let reader: String?
-    let kept: Bool?
-    let cost: Double?
-    let milliseconds: Int?
-    /// Why the fallback engine returned no text; nil if it returned one.
-    let problem: String?
-    let others: [ReadingFields]?
-
-    enum CodingKeys: String, CodingKey {
-        case reader
-        case kept = "reader_kept"
-        case cost = "reader_cost"
-        case milliseconds = "reader_milliseconds"
-        case problem = "reader_trouble"
-        case others = "other_readers"
-    }
-
-    /// Their texts, and Tesseract's where it was not kept, are gone.
-    var readings: [FallbackReading] {
-        guard let reader else { return [] }
-        let first = FallbackReading(
-            reader: reader, isKept: kept ?? false, problem: problem,
-            costMicros: Int((min(max(cost ?? 0, 0), 1e9) * 1e6).rounded()), milliseconds: milliseconds ?? 0)
-        return [first] + (others ?? []).prefix(Limits.pageReadingCount).flatMap(\.readings)
-    }
-}
-
 extension PageNotes {
     mutating func take(_ readings: [FallbackReading]) {
         fallbackReading = readings.first
@@ -45,11 +16,14 @@ extension PageNotes {
 package struct ReadingsLine: Decodable {
     /// That of the record that has them: a line with the text of a later one has them, too.
     package let epoch: UInt32
-    private let pages: [ReadingFields]
+    private let pages: [[FallbackReading]]
 
-    enum CodingKeys: String, CodingKey {
-        case epoch = "readings_epoch"
-        case pages = "page_results"
+    package init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
+
+    package init(from decoder: any Decoder) throws {
+        let fields = try SegmentFields(from: decoder)
+        epoch = try fields.required("readings_epoch")
+        pages = try (fields.required("page_results") as [SegmentFields]).map { try $0.readings() }
     }
 
     /// Returns the readings line for a record, or nil if no fallback engine had any of its pages.
@@ -68,10 +42,6 @@ package struct ReadingsLine: Decodable {
     /// Adds to what the line with the text says.
     package func add(to record: inout SegmentRecord) {
         guard epoch > record.epoch, record.record.result?.pages.count == pages.count else { return }
-        for (index, page) in pages.enumerated() { record.record.result?.pages[index].notes.take(page.readings) }
+        for (index, page) in pages.enumerated() { record.record.result?.pages[index].notes.take(page) }
     }
-}
-
-extension ReadingsLine {
-    package init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
 }

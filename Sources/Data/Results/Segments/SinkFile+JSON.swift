@@ -34,11 +34,7 @@ extension SinkReceipt {
 
 extension StreamDigest {
     /// The checksum of a `SinkReceipt` for some bytes.
-    package static func sha256(of bytes: [UInt8]) -> String {
-        var digest = StreamDigest()
-        digest.update(bytes)
-        return digest.sha256
-    }
+    package static func sha256(of bytes: [UInt8]) -> String { StreamDigest(bytes).sha256 }
 }
 
 extension SinkLabel {

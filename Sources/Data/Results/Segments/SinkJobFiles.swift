@@ -21,7 +21,7 @@ package enum SinkName {
 
     /// The components of the name of a source's PDF.
     package static func pdf(of source: SourceReference, job: JobKey) -> [[UInt8]] {
-        [Array("pdf".utf8)] + source.pdfPath(job: job.description)
+        [Array("pdf".utf8)] + TreeName.path(of: source, .pdf, job: job.description)
     }
 
     /// Whether some release gives a segment such a name.
