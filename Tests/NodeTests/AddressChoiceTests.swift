@@ -4,7 +4,7 @@ import ClusterModel
 import NodeCore
 import TestHarness
 import Testing
-import Transport
+@testable import Transport
 
 @Suite(.computes) struct AddressChoiceTests {
     private static func host(_ text: String) -> Endpoint { HostAddress.numeric(text) ?? Endpoint(ipv4: 0, port: 0) }

@@ -1,25 +1,14 @@
 import ClusterModel
-import Submission
 import TestHarness
 import Testing
 
+@testable import Submission
+
 @Suite(.computes) struct CSVReaderTests {
     private func rows(_ bytes: [UInt8], pieceSize: Int) throws -> [CSVReader.Row] {
-        var reader = CSVReader()
+        var reader = CSVReader(ByteSource(bytes: bytes, pieceSize: pieceSize))
         var rows: [CSVReader.Row] = []
-        var position = 0
-        while position < bytes.count {
-            let end = min(position + pieceSize, bytes.count)
-            _ = try reader.feed(Array(bytes[position..<end])) { row, _ in
-                rows.append(row)
-                return true
-            }
-            position = end
-        }
-        _ = try reader.finish { row, _ in
-            rows.append(row)
-            return true
-        }
+        while let (row, _) = try reader.next() { rows.append(row) }
         return rows
     }
 

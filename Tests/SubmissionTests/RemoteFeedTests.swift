@@ -45,7 +45,7 @@ private final class FakeListing: RemoteListing {
     ) throws -> (entries: [SourceEntry], skipped: [String]) {
         var feed = try SourceFeed(
             sources: sources.map { Array($0.utf8) }, manifest: manifest.map { Array($0.utf8) }, isNullSeparated: false,
-            rules: try LanguageRules(rules.map { ($0, Array($0.utf8)) }), remotes: listing, base: Array("/".utf8))
+            rules: try LanguageRules(rules.map { Array($0.utf8) }), remotes: listing, base: Array("/".utf8))
         try feed.checkManifest()
         var entries: [SourceEntry] = []
         var skipped: [String] = []

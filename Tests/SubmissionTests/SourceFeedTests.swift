@@ -14,7 +14,7 @@ import Testing
     ) throws -> (entries: [SourceEntry], skipped: [(SourceReference, String)]) {
         let feed = try SourceFeed(
             sources: sources, manifest: manifest, isNullSeparated: false,
-            rules: try LanguageRules(rules.map { ($0, Array($0.utf8)) }), base: scratch.path)
+            rules: try LanguageRules(rules.map { Array($0.utf8) }), base: scratch.path)
         var entries: [SourceEntry] = []
         var skipped: [(SourceReference, String)] = []
         try feed.read { item in
@@ -237,8 +237,8 @@ import Testing
             [Array("german".utf8), Array("b.png".utf8)], manifest: scratch.full("m.csv"),
             rules: ["german/*=deu", "*.png=eng"])
         #expect(entries.map(\.language) == ["deu", "eng", "fra"])
-        #expect(throws: SubmissionError.self) { try LanguageRules([("x", Array("x".utf8))]) }
-        #expect(throws: SubmissionError.self) { try LanguageRules([("*=../x", Array("*=../x".utf8))]) }
+        #expect(throws: SubmissionError.self) { try LanguageRules([Array("x".utf8)]) }
+        #expect(throws: SubmissionError.self) { try LanguageRules([Array("*=../x".utf8)]) }
     }
 
     @Test func `arguments that are not UTF-8 are found again`() {

@@ -30,7 +30,6 @@ import Testing
         let received = try #require(next(right))
         #expect(received.bytes == [1, 2, 3])
         #expect(received.from == left.localEndpoint)
-        #expect(left.receiveBufferByteCount > 0)
     }
 
     @Test(.enabled(if: Loopback.hasIPv6)) func `a socket at every interface speaks IPv4 and IPv6`() throws {

@@ -58,7 +58,7 @@ enum BookManifest {
 
     /// Whether a file is such a list, which may still be malformed. False if it cannot be read.
     static func recognises(_ given: ByteSource) -> Bool {
-        guard var source = try? given.text(), let (first, _) = try? source.beginning(limit: 1, until: { _ in true }),
+        guard var source = try? given.text(), let (first, _) = try? source.beginning(limit: 1),
             first.first.map({ $0 <= 0x20 || "<{".utf8.contains($0) }) ?? true, let head = try? head(&source)
         else { return false }
         guard head.first == "{" else { return isMETS(head) }
@@ -67,7 +67,7 @@ enum BookManifest {
 
     private static func head(_ source: inout ByteSource) throws(SubmissionError) -> Substring {
         func text(_ limit: Int) throws(SubmissionError) -> Substring {
-            let (beginning, _) = try source.beginning(limit: limit) { _ in false }
+            let (beginning, _) = try source.beginning(limit: limit)
             return String(decoding: beginning.prefix(limit), as: UTF8.self).drop(while: \.isWhitespace)
         }
         let short: Substring = try text(markByteCount)
@@ -95,7 +95,7 @@ enum BookManifest {
         let firstLine: Substring = head.prefix { !$0.isNewline }
         let isOneLine: Bool = firstLine.last { !$0.isWhitespace } == "}" && firstLine.count < head.count
         guard !isOneLine || ["\"canvases\"", "\"Canvas\""].contains(where: firstLine.contains) else { return nil }
-        let (document, isAll) = try source.beginning(limit: byteLimit) { _ in false }
+        let (document, isAll) = try source.beginning(limit: byteLimit)
         guard isAll, let manifest = try IIIFManifest.readAnyJSON(document, name: name) else { return nil }
         guard manifest.pages.isEmpty else { return manifest }
         guard document.split(separator: 0x0A).count(where: { $0.contains { $0 > 0x20 } }) > 1 else { return nil }
@@ -105,8 +105,6 @@ enum BookManifest {
     }
 
     static func whole(_ source: inout ByteSource, name: String) throws(SubmissionError) -> [UInt8] {
-        let (document, isAll) = try source.beginning(limit: byteLimit + 1) { _ in false }
-        guard isAll else { throw SubmissionError("the manifest \(name) is larger than \(byteLimit >> 20) MiB") }
-        return document
+        try source.whole(limit: byteLimit, name: "the manifest \(name)")
     }
 }

@@ -4,17 +4,17 @@
 // doubled quote) | fieldStart (the field ended) | broken; plain → fieldStart | broken; broken → fieldStart at the next
 // line end. A broken row is reported, and reading goes on after it.
 
-/// A push parser of CSV. It never traps and keeps at most one row.
-package struct CSVReader {
+/// A parser of CSV. It never traps and keeps at most one row.
+struct CSVReader {
     /// A row as it was read.
-    package enum Row: Hashable, Sendable {
+    enum Row: Hashable, Sendable {
         case fields([[UInt8]])
         case broken(String)
     }
 
     /// Longest field and most fields of a row; what is longer is a broken row.
-    package static let fieldByteLimit = 64 << 10
-    package static let fieldCountLimit = 1_000
+    static let fieldByteLimit = 64 << 10
+    static let fieldCountLimit = 1_000
 
     private enum State { case fieldStart, plain, quoted, quoteInQuoted, broken }
 
@@ -27,45 +27,41 @@ package struct CSVReader {
     private var isRowEmpty = true
     private var followsReturn: Bool = false
 
+    private let source: ByteSource
     private let separator: UInt8
+    /// What is left of the latest piece; nil at the end of the source.
+    private var rest: ArraySlice<UInt8>? = []
 
-    package init(separator: UInt8 = UInt8(ascii: ",")) {
+    init(_ source: ByteSource, separator: UInt8 = UInt8(ascii: ",")) {
+        self.source = source
         self.separator = separator
     }
 
-    /// Takes the next bytes; calls `body` with each row that ended and the line it began on. Empty lines are no rows.
-    /// - Returns: false if `body` returned false.
-    package mutating func feed(_ bytes: [UInt8], body: (Row, Int) throws(SubmissionError) -> Bool)
-        throws(SubmissionError) -> Bool
-    {
-        var index = bytes.startIndex
-        while index < bytes.endIndex {
-            if state == .plain, field.count < Self.fieldByteLimit {
+    /// The next row and the line it began on; nil after the last, which may lack its line end. Empty lines are no rows.
+    mutating func next() throws(SubmissionError) -> (row: Row, line: Int)? {
+        while var bytes = rest {
+            while let byte = bytes.popFirst() {
+                if let row = take(byte) {
+                    rest = bytes
+                    return row
+                }
+                guard state == .plain else { continue }
                 // Most bytes by far: they are taken together.
-                let rest = bytes[index...].prefix(Self.fieldByteLimit - field.count)
-                let end = rest.firstIndex { $0 == separator || $0 == 0x0A || $0 == 0x0D } ?? rest.endIndex
-                field += bytes[index..<end]
-                index = end
-                if index == bytes.endIndex { break }
+                let run = bytes.prefix(Self.fieldByteLimit - field.count).prefix {
+                    $0 != separator && $0 != 0x0A && $0 != 0x0D
+                }
+                field += run
+                bytes.removeFirst(run.count)
             }
-            guard try take(bytes[index], body) else { return false }
-            index += 1
+            let piece: [UInt8] = try source.read()
+            rest = piece.isEmpty ? nil : piece[...]
         }
-        return true
+        if state == .quoted { fail("unterminated quoted field") }
+        return endRow()
     }
 
-    /// Ends the input: the last row may lack its line end.
-    package mutating func finish(body: (Row, Int) throws(SubmissionError) -> Bool) throws(SubmissionError) -> Bool {
-        if state == .quoted {
-            state = .broken
-            complaint = "unterminated quoted field"
-        }
-        return isRowEmpty ? true : try endRow(body)
-    }
-
-    private mutating func take(
-        _ byte: UInt8, _ body: (Row, Int) throws(SubmissionError) -> Bool
-    ) throws(SubmissionError) -> Bool {
+    /// Returns the row that the byte ends, if any.
+    private mutating func take(_ byte: UInt8) -> (row: Row, line: Int)? {
         if byte == 0x0D || byte == 0x0A && !followsReturn { line += 1 }
         followsReturn = byte == 0x0D
         switch (state, byte) {
@@ -74,7 +70,7 @@ package struct CSVReader {
         case (.quoted, _):
             append(byte)
         case (_, 0x0A), (_, 0x0D):
-            return try endRow(body)
+            return endRow()
         case (.broken, _):
             break
         case (_, separator):
@@ -88,7 +84,7 @@ package struct CSVReader {
         case (.fieldStart, _), (.plain, _), (.quoteInQuoted, _):
             append(byte)
         }
-        return true
+        return nil
     }
 
     private mutating func append(_ byte: UInt8) {
@@ -120,16 +116,10 @@ package struct CSVReader {
         state = .fieldStart
     }
 
-    private mutating func endRow(_ body: (Row, Int) throws(SubmissionError) -> Bool) throws(SubmissionError) -> Bool {
-        let began = rowLine
-        let wasEmpty = isRowEmpty
-        if state != .broken, !wasEmpty { endField() }
-        let row = state == .broken ? Row.broken(complaint) : .fields(fields)
-        state = .fieldStart
-        fields = []
-        field = []
-        isRowEmpty = true
-        rowLine = line
-        return wasEmpty ? true : try body(row, began)
+    private mutating func endRow() -> (row: Row, line: Int)? {
+        defer { (state, fields, field, isRowEmpty, rowLine) = (.fieldStart, [], [], true, line) }
+        guard !isRowEmpty else { return nil }
+        if state != .broken { endField() }
+        return (state == .broken ? .broken(complaint) : .fields(fields), rowLine)
     }
 }

@@ -21,53 +21,29 @@ package enum FoundSource: Hashable, Sendable {
 }
 
 /// A recursive walk.
-package struct DirectoryWalk {
+package enum DirectoryWalk {
     /// Directories inside each other that are entered.
     package static let depthLimit = 256
     /// Longest path that the system opens (PATH_MAX without its terminator).
     package static let pathByteLimit = 4_095
 
-    /// Gets each finding; false ends the walk.
-    private let found: (FoundSource) -> Bool
-    /// Asked of each directory before its names are read; false leaves it out.
-    private let enters: ([UInt8]) -> Bool
-
-    private init(found: @escaping (FoundSource) -> Bool, enters: @escaping ([UInt8]) -> Bool) {
-        self.found = found
-        self.enters = enters
-    }
-
     /// Walks the directory at an absolute path. A directory that cannot be read is a finding too.
     /// - Parameter enters: asked of each directory, the first one included, before its names are read; false leaves it
     ///   out.
+    /// - Parameter found: gets each finding; false ends the walk.
     /// - Returns: false if `found` ended it.
     package static func walk(
         _ path: [UInt8], entering enters: ([UInt8]) -> Bool = { _ in true }, found: (FoundSource) -> Bool
     ) -> Bool {
-        withoutActuallyEscaping(found) { found in
-            withoutActuallyEscaping(enters) { enters in
-                let descriptor = CPath.with(path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-                guard descriptor >= 0 else { return found(.unreadable(path, errno)) }
-                return DirectoryWalk(found: found, enters: enters).walk(descriptor, path: path, depth: 1)
-            }
-        }
-    }
-
-    /// Returns what a directory walk would report for the single file at `path`, or nil if it is a directory.
-    package static func source(at path: [UInt8]) -> FoundSource? {
-        var result: FoundSource?
-        withoutActuallyEscaping({ (found: FoundSource) in
-            result = found
-            return true
-        }) { found in
-            // As deep as a walk goes: a directory is not entered.
-            _ = DirectoryWalk(found: found, enters: { _ in false }).visit(path, in: AT_FDCWD, path: [], depth: 1)
-        }
-        return result
+        let descriptor = CPath.with(path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
+        guard descriptor >= 0 else { return found(.unreadable(path, errno)) }
+        return walk(descriptor, path: path, depth: 1, enters, found)
     }
 
     /// Walks an open directory and closes it.
-    private func walk(_ descriptor: CInt, path: [UInt8], depth: Int) -> Bool {
+    private static func walk(
+        _ descriptor: CInt, path: [UInt8], depth: Int, _ enters: ([UInt8]) -> Bool, _ found: (FoundSource) -> Bool
+    ) -> Bool {
         guard let stream = fdopendir(descriptor) else {
             let code = errno
             close(descriptor)
@@ -79,35 +55,32 @@ package struct DirectoryWalk {
         if let failure, !found(.unreadable(path: path, reason: "only partly listed: \(failure)", persists: true)) {
             return false
         }
-        for index in names.order {
-            if !visit(names[index], in: dirfd(stream), path: path, depth: depth) { return false }
+        return names.order.allSatisfy { index in
+            let name: [UInt8] = names[index]
+            let full: [UInt8] = RawPath.join(path, name)
+            if let finding = source(name, in: descriptor, at: full) { return found(finding) }
+            guard depth < depthLimit else {
+                return found(
+                    .unreadable(path: full, reason: "more than \(depthLimit) directories deep", persists: true))
+            }
+            let inner = CPath.with(name) { openat(descriptor, $0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) }
+            return inner >= 0 ? walk(inner, path: full, depth: depth + 1, enters, found) : found(.failed(full, errno))
         }
-        return true
     }
 
-    private func visit(_ name: [UInt8], in directory: CInt, path: [UInt8], depth: Int) -> Bool {
-        let full = path.isEmpty ? name : RawPath.join(path, name)
-        func skip(_ reason: String) -> Bool { found(.skipped(path: full, reason: reason)) }
-        func fail(_ reason: String) -> Bool { found(.unreadable(path: full, reason: reason, persists: true)) }
-        // What was deleted during the walk is not an input.
-        func fail(code: CInt) -> Bool {
-            code == ENOENT ? skip(FileSystem.reason(code)) : found(.unreadable(full, code))
-        }
-        guard full.count <= Self.pathByteLimit else { return fail("the path is too long") }
+    /// Returns what a directory walk would report for the single file at `path`, or nil if it is a directory.
+    static func source(at path: [UInt8]) -> FoundSource? { source(path, in: AT_FDCWD, at: path) }
+
+    private static func source(_ name: [UInt8], in directory: CInt, at full: [UInt8]) -> FoundSource? {
+        func skip(_ reason: String) -> FoundSource { .skipped(path: full, reason: reason) }
+        func fail(_ reason: String) -> FoundSource { .unreadable(path: full, reason: reason, persists: true) }
+        guard full.count <= pathByteLimit else { return fail("the path is too long") }
         if SideFile.kind(RawPath.name(of: name)) != nil { return skip(SkipReason.sideFile) }
-        guard let own = FileFacts.examine(at: name, in: directory, followLinks: false) else {
-            return fail(code: errno)
+        guard var facts = FileFacts.examine(at: name, in: directory, followLinks: false) else {
+            return .failed(full, errno)
         }
-        if own.kind == .directory {
-            guard depth < Self.depthLimit else { return fail("more than \(Self.depthLimit) directories deep") }
-            let descriptor = CPath.with(name) {
-                openat(directory, $0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-            }
-            guard descriptor >= 0 else { return fail(code: errno) }
-            return walk(descriptor, path: full, depth: depth + 1)
-        }
-        var facts = own
-        if own.kind == .symbolicLink {
+        if facts.kind == .directory { return nil }
+        if facts.kind == .symbolicLink {
             guard let target = FileFacts.examine(at: name, in: directory, followLinks: true) else {
                 let code = errno
                 let reason = code == ENOENT ? "a broken symbolic link" : FileSystem.reason(code)
@@ -121,11 +94,11 @@ package struct DirectoryWalk {
             guard let start = FileSystem.firstBytes(of: name, in: directory, count: ImageFormat.sniffByteCount) else {
                 let code = errno
                 let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
-                return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
+                return hasOtherExtension ? skip(FileSystem.reason(code)) : .failed(full, code)
             }
             if let reason = SkipReason.of(name, start: start) { return skip(reason) }
         }
-        return found(.file(path: full, fingerprint: facts.fingerprint))
+        return .file(path: full, fingerprint: facts.fingerprint)
     }
 }
 
@@ -189,5 +162,10 @@ private struct NameList {
 extension FoundSource {
     fileprivate static func unreadable(_ path: [UInt8], _ code: CInt) -> FoundSource {
         .unreadable(path: path, reason: FileSystem.reason(code), persists: code != ENOENT && code != ENOTDIR)
+    }
+
+    /// What was deleted during the walk is not an input.
+    fileprivate static func failed(_ path: [UInt8], _ code: CInt) -> FoundSource {
+        code == ENOENT ? .skipped(path: path, reason: FileSystem.reason(code)) : .unreadable(path, code)
     }
 }

@@ -52,8 +52,10 @@ enum FileSystem {
     }
 
     /// The folder in which the process was started.
-    static func currentDirectory() -> [UInt8]? {
-        guard let buffer = getcwd(nil, 0) else { return nil }
+    static func currentDirectory() throws(SubmissionError) -> [UInt8] {
+        guard let buffer = getcwd(nil, 0) else {
+            throw SubmissionError("the current directory cannot be found", hint: "change to one that exists")
+        }
         defer { free(buffer) }
         return UnsafeBufferPointer(start: buffer, count: strlen(buffer)).map { UInt8(bitPattern: $0) }
     }

@@ -13,6 +13,7 @@
 package import ClusterModel
 internal import Glibc
 internal import Synchronization
+import SystemPackage
 internal import SystemSupport
 
 /// A complete file.
@@ -70,9 +71,8 @@ package final class FolderWatch: @unchecked Sendable {
     private let listens: Bool
     private let earlierMountPoints: () -> Set<[UInt8]>?
     private weak var target: (any FolderWatchTarget)?
-    /// The reading end wakes `run`; the writing end is closed to stop it.
-    private let wakeUp: CInt
-    private let stopper: WakeUpPipe
+    private let wakeUp: WakeUpPipe
+    private let isStopRequested: Atomic<Bool> = Atomic(false)
     private let requestedRescan: Atomic<Int> = Atomic(0)
     private let isMemoryStale: Atomic<Bool> = Atomic(false)
     private let owner: Mutex<Void> = Mutex(())
@@ -118,24 +118,23 @@ package final class FolderWatch: @unchecked Sendable {
         self.listens = listens
         earlierMountPoints = mountPoints
         self.target = target
-        var ends: [CInt] = [-1, -1]
-        guard pipe(&ends) == 0 else { throw SubmissionError("cannot create a pipe: \(FileSystem.reason(errno))") }
-        for end in ends { _ = (fcntl(end, F_SETFD, FD_CLOEXEC), fcntl(end, F_SETFL, O_NONBLOCK)) }
-        wakeUp = ends[0]
-        stopper = WakeUpPipe(ends[1])
+        do throws(Errno) { wakeUp = try WakeUpPipe() } catch {
+            throw SubmissionError("cannot create a pipe: \(FileSystem.reason(error.rawValue))")
+        }
     }
 
-    deinit { close(wakeUp) }
-
     /// Lets `run` return soon; from any thread.
-    package func stop() { stopper.close() }
+    package func stop() {
+        isStopRequested.store(true, ordering: .sequentiallyConsistent)
+        wakeUp.signal()
+    }
 
     /// Starts a full scan soon; from any thread. Returns the value of `FolderWatchState.servedRescan` after that scan.
     ///
     /// - Parameter offersAll: whether it also hands over the files that it has handed over before.
     package func rescan(offersAll: Bool) -> Int {
         if offersAll { isMemoryStale.store(true, ordering: .sequentiallyConsistent) }
-        defer { stopper.signal() }
+        defer { wakeUp.signal() }
         return requestedRescan.add(1, ordering: .sequentiallyConsistent).newValue
     }
 
@@ -174,24 +173,18 @@ package final class FolderWatch: @unchecked Sendable {
         }
     }
 
-    private static func now() -> Int64 {
+    private static func now(on clock: clockid_t = CLOCK_MONOTONIC) -> Int64 {
         var time = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &time)
+        clock_gettime(clock, &time)
         return Int64(time.tv_sec) * second + Int64(time.tv_nsec)
     }
 
-    private var isStopped: Bool { stopper.isClosed }
+    private var isStopped: Bool { isStopRequested.load(ordering: .sequentiallyConsistent) }
 
     /// Waits for events, for the next scan, or for the stop.
     private func wait() {
         let left = max(0, min(nextScan, nextSettling) - Self.now())
-        // Rounded up: a wait that ends too early would be repeated at once.
-        let milliseconds = CInt(clamping: (left + 999_999) / 1_000_000)
-        var polled = [pollfd(fd: wakeUp, events: Int16(POLLIN), revents: 0)]
-        if let events { polled.append(pollfd(fd: events.descriptor, events: Int16(POLLIN), revents: 0)) }
-        _ = poll(&polled, nfds_t(polled.count), milliseconds)
-        var byte: UInt8 = 0
-        while read(wakeUp, &byte, 1) == 1 { nextScan = 0 }
+        if wakeUp.wait(for: events?.descriptor, timeout: .nanoseconds(left)) { nextScan = 0 }
     }
 
     // MARK: Scans
@@ -263,7 +256,6 @@ package final class FolderWatch: @unchecked Sendable {
             },
             found: { found in
                 note(found, isClosed: false)
-                if ready.count >= Limits.submissionChunkCount { flush() }
                 return !isStopped
             })
     }
@@ -324,6 +316,7 @@ package final class FolderWatch: @unchecked Sendable {
         } else if isComplete(path, fingerprint, writer: writer, isClosed: isClosed) {
             unsettled[path] = nil
             ready.append(WatchedFile(path: path, fingerprint: fingerprint))
+            if ready.count >= Limits.submissionChunkCount { flush() }
         } else {
             wait(for: path, fingerprint, isClosed: isClosed)
         }
@@ -357,11 +350,8 @@ package final class FolderWatch: @unchecked Sendable {
 
     /// Whether a file has been unchanged for so long that it needs no second check.
     private func isOld(_ fingerprint: SourceFingerprint) -> Bool {
-        var time = timespec()
-        clock_gettime(CLOCK_REALTIME, &time)
-        let now = Int64(time.tv_sec) * Self.second + Int64(time.tv_nsec)
         // Clocks of two machines differ: a file must be older by another interval, or a minute.
-        return fingerprint.modifiedNanoseconds < now - interval - max(interval, 60 * Self.second)
+        fingerprint.modifiedNanoseconds < Self.now(on: CLOCK_REALTIME) - interval - max(interval, 60 * Self.second)
     }
 
     private func takeEvents() {
@@ -376,7 +366,6 @@ package final class FolderWatch: @unchecked Sendable {
                 nextScan = max(Self.now(), restsUntil)
                 return
             }
-            if ready.count >= Limits.submissionChunkCount { flush() }
         }
     }
 
@@ -390,7 +379,6 @@ package final class FolderWatch: @unchecked Sendable {
                 continue
             }
             consider(path, fingerprint, isClosed: false)
-            if ready.count >= Limits.submissionChunkCount { flush() }
         }
         nextSettling = unsettled.values.map(\.due).min() ?? .max
     }
@@ -422,25 +410,5 @@ package final class FolderWatch: @unchecked Sendable {
             skipped.count == 0 ? nil : "\(skipped.count) skipped, such as \(skipped.example)",
         ].compactMap(\.self).joined(separator: "; ")
         target?.note(state)
-    }
-}
-
-/// The writing end of a pipe, closed once.
-private final class WakeUpPipe: Sendable {
-    private let descriptor: Mutex<CInt>
-
-    init(_ descriptor: CInt) { self.descriptor = Mutex(descriptor) }
-
-    deinit { close() }
-
-    var isClosed: Bool { descriptor.withLock { $0 < 0 } }
-
-    func signal() { descriptor.withLock { if $0 >= 0 { _ = write($0, [0] as [UInt8], 1) } } }
-
-    func close() {
-        descriptor.withLock { descriptor in
-            if descriptor >= 0 { Glibc.close(descriptor) }
-            descriptor = -1
-        }
     }
 }

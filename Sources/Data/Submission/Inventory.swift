@@ -55,20 +55,27 @@ package struct Inventory: Hashable, Sendable {
 
     /// A row as an entry; nil for what is no object to read (an old version, a marker of a deletion or of a folder).
     /// - Parameter location: "data/x.csv.gz line 7", for reasons.
-    func entry(_ row: CSVReader.Row, location: String) -> InventoryEntry? {
-        guard case .fields(let fields) = row else { return .skipped(SourceReference(path: location), "not CSV") }
+    func item(_ row: CSVReader.Row, location: String, rules: LanguageRules, filter: SourceFilter) -> FeedItem? {
+        func fail(_ reason: String) -> FeedItem {
+            .failed(source: SourceReference(path: location), Failure(.sourceUnreadable, reason))
+        }
+        guard case .fields(let fields) = row else { return fail("not CSV") }
         func field(_ name: String) -> String? {
             guard let index = columns.firstIndex(of: name), fields.indices.contains(index) else { return nil }
             let text = String(decoding: fields[index], as: UTF8.self)
             return text.isEmpty ? nil : text
         }
         guard let index = columns.firstIndex(of: "key"), fields.indices.contains(index), !fields[index].isEmpty else {
-            return .skipped(SourceReference(path: location), "no key")
+            return fail("no key")
         }
         if field("islatest") == "false" || field("isdeletemarker") == "true" { return nil }
-        let key = FormEncoding.decode(fields[index])
+        // Keys in inventories are encoded as in forms.
+        let key = PercentEncoding.decode(form: fields[index])
         if key.last == UInt8(ascii: "/") { return nil }
         let source = SourceReference(bytes: Array("s3://\(field("bucket") ?? sourceBucket)/".utf8) + key)
+        guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
+            return .failed(source: source, Failure(.objectMissing, "not the name of an object"))
+        }
         var fingerprint: SourceFingerprint?
         if let byteCount = field("size").flatMap({ Int64($0) }), byteCount >= 0 {
             // Listings have the quotes that belong to an ETag, inventories leave them out.
@@ -77,40 +84,8 @@ package struct Inventory: Hashable, Sendable {
                 byteCount: byteCount, modifiedNanoseconds: 0, tag: tag.map { Array($0.utf8) })
         }
         // An archived object is still an entry: it keeps its class when it is restored.
-        return .object(source, fingerprint, field("storageclass").map { StorageClass(listed: $0) })
-    }
-}
-
-enum InventoryEntry: Hashable, Sendable {
-    case object(SourceReference, SourceFingerprint?, StorageClass?)
-    case skipped(SourceReference, String)
-}
-
-/// Keys in inventories are encoded as in forms.
-enum FormEncoding {
-    /// An escape that is none stays as it is.
-    static func decode(_ bytes: [UInt8]) -> [UInt8] {
-        func digit(_ position: Int) -> UInt8? {
-            guard bytes.indices.contains(position) else { return nil }
-            return switch bytes[position] {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): bytes[position] - UInt8(ascii: "0")
-            case UInt8(ascii: "A")...UInt8(ascii: "F"): bytes[position] - UInt8(ascii: "A") + 10
-            case UInt8(ascii: "a")...UInt8(ascii: "f"): bytes[position] - UInt8(ascii: "a") + 10
-            default: nil
-            }
-        }
-        var decoded: [UInt8] = []
-        decoded.reserveCapacity(bytes.count)
-        var position = 0
-        while position < bytes.count {
-            if bytes[position] == UInt8(ascii: "%"), let high = digit(position + 1), let low = digit(position + 2) {
-                decoded.append(high << 4 | low)
-                position += 3
-            } else {
-                decoded.append(bytes[position] == UInt8(ascii: "+") ? UInt8(ascii: " ") : bytes[position])
-                position += 1
-            }
-        }
-        return decoded
+        return SourceFeed.item(
+            source, fingerprint, field("storageclass").map { StorageClass(listed: $0) }, isNamed: filter.names(source),
+            rules: rules)
     }
 }

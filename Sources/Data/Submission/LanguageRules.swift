@@ -26,9 +26,10 @@ package struct LanguageRules: Sendable {
 
     /// Reads "GLOB=language" texts. A glob is matched against the whole path, with `*` matching `/` too; one that does
     /// not begin with `/` also matches from any folder on.
-    package init(_ texts: [(text: String, bytes: [UInt8])]) throws(SubmissionError) {
+    package init(_ texts: [[UInt8]]) throws(SubmissionError) {
         var rules: [Rule] = []
-        for (text, bytes) in texts {
+        for bytes in texts {
+            let text = String(decoding: bytes, as: UTF8.self)
             guard let equals = bytes.lastIndex(of: UInt8(ascii: "=")), equals > 0 else {
                 throw SubmissionError(
                     "'\(text)' is not GLOB=LANGUAGE", hint: "example: --language-for '*/german/*=deu'")
@@ -43,12 +44,7 @@ package struct LanguageRules: Sendable {
             rules.append(Rule(patterns: patterns.map(ShellPattern.init), language: language))
         }
         self.rules = rules
-        sources = texts.map(\.bytes)
-    }
-
-    /// Reads "GLOB=language" as bytes; throws as `init(_:)` with texts does.
-    package init(_ rules: [[UInt8]]) throws(SubmissionError) {
-        try self.init(rules.map { (String(decoding: $0, as: UTF8.self), $0) })
+        sources = texts
     }
 
     /// Every language that the rules name, each once.

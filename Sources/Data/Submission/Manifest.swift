@@ -25,13 +25,11 @@ package struct ListedSource: Hashable, Sendable {
 
 /// Parses manifests from text (`ByteSource.text`).
 package struct Manifest {
-    package enum Format: Hashable, Sendable { case csv, jsonLines }
-
     /// Longest line of a JSON Lines manifest.
     package static let lineByteLimit = 128 << 10
 
     /// Chosen from the first bytes: a `{` begins JSON Lines.
-    package static func format(firstBytes: [UInt8], name: String) throws(SubmissionError) -> Format {
+    private static func isJSONLines(firstBytes: [UInt8], name: String) throws(SubmissionError) -> Bool {
         if let kind = UnsupportedListFormat.kind(of: firstBytes) {
             throw SubmissionError("the manifest \(name) is \(kind.name), not a list", hint: kind.fix)
         }
@@ -44,27 +42,14 @@ package struct Manifest {
             throw SubmissionError(
                 "the manifest \(name) is a JSON array", hint: "write one object per line (JSON Lines), or CSV")
         }
-        guard first == UInt8(ascii: "{") else { return .csv }
-        return .jsonLines
+        return first == UInt8(ascii: "{")
     }
 
     /// The S3 Inventory that `source` is the manifest of; nil, and nothing is taken of it, when it is something else.
     static func inventory(_ source: inout ByteSource, name: String) throws(SubmissionError) -> Inventory? {
-        let first = try source.read()
-        guard Inventory.isManifest(first) else {
-            source = source.following(first)
-            return nil
-        }
-        var document = first
-        while true {
-            let piece = try source.read()
-            if piece.isEmpty { return try Inventory(manifest: document, name: name) }
-            document += piece
-            guard document.count <= Inventory.manifestByteLimit else {
-                throw SubmissionError(
-                    "the S3 Inventory \(name) is larger than \(Inventory.manifestByteLimit >> 20) MiB")
-            }
-        }
+        guard Inventory.isManifest(try source.beginning(limit: 1).bytes) else { return nil }
+        return try Inventory(
+            manifest: source.whole(limit: Inventory.manifestByteLimit, name: "the S3 Inventory \(name)"), name: name)
     }
 
     /// Calls `body` with every entry in order; it returns false to end. Throws when there is no column with sources.
@@ -77,38 +62,29 @@ package struct Manifest {
         body: (ManifestEntry) throws(SubmissionError) -> Bool
     ) throws(SubmissionError) {
         var source = source
-        let (beginning, _) = try source.beginning(limit: TableDialect.beginningByteCount) { _ in false }
-        switch try format(firstBytes: beginning, name: name) {
-        case .csv: try readCSV(source, try TableDialect(of: beginning, name: name), name: name, note: note, body: body)
-        case .jsonLines:
-            let separator = !beginning.contains(0x0A) && beginning.contains(0x0D) ? UInt8(0x0D) : 0x0A
-            try readJSONLines(source, separator: separator, name: name, note: note, body: body)
+        let (beginning, _) = try source.beginning(limit: TableDialect.beginningByteCount)
+        guard try isJSONLines(firstBytes: beginning, name: name) else {
+            return try readCSV(source, try TableDialect(of: beginning, name: name), note: note, body: body)
         }
+        let separator = !beginning.contains(0x0A) && beginning.contains(0x0D) ? UInt8(0x0D) : 0x0A
+        try readJSONLines(source, separator: separator, name: name, note: note, body: body)
     }
 
     // MARK: CSV
 
     private static func readCSV(
-        _ source: ByteSource, _ dialect: TableDialect, name: String, note: (String) -> Void,
+        _ source: ByteSource, _ dialect: TableDialect, note: (String) -> Void,
         body: (ManifestEntry) throws(SubmissionError) -> Bool
     ) throws(SubmissionError) {
         if let text = dialect.note { note(text) }
-        var reader = dialect.reader
-        func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
+        var reader = CSVReader(source, separator: dialect.separator)
+        while let (row, line) = try reader.next() {
             if case .fields(let fields) = row, let reason = dialect.hiddenSource(in: fields, line: line) {
-                return try body(.broken(line: line, reason: reason))
+                guard try body(.broken(line: line, reason: reason)) else { return }
+            } else if line > dialect.headerLine, let entry = entry(row, dialect, line: line) {
+                guard try body(entry) else { return }
             }
-            guard line > dialect.headerLine, let entry = entry(row, dialect, line: line) else {
-                return true
-            }
-            return try body(entry)
         }
-        while true {
-            let piece = try source.read()
-            if piece.isEmpty { break }
-            guard try reader.feed(piece, body: take) else { return }
-        }
-        _ = try reader.finish(body: take)
     }
 
     /// Nil for a row of which a spreadsheet has saved nothing but separators.

@@ -53,13 +53,10 @@ struct ManifestLocation {
     }
 
     private func exists(_ location: [UInt8]) -> Bool {
-        let isURL: Bool = location.starts(with: "file:///".utf8)
-        let named: [UInt8] = isURL ? SourceReference(text: String(decoding: location, as: UTF8.self)).bytes : location
+        let named: [UInt8] = SourceFeed.path(ofURL: location) ?? location
         return !named.contains(0)
             && ([named] + ListedName.otherForms(of: named)).contains {
-                let path: [UInt8] = RawPath.absolute($0, base: folder)
-                return path.count <= DirectoryWalk.pathByteLimit
-                    && FileFacts.examine(at: path, followLinks: true) != nil
+                FileFacts.examine(at: RawPath.absolute($0, base: folder), followLinks: true) != nil
             }
     }
 }

@@ -3,11 +3,13 @@
 
 internal import ClusterModel
 internal import Glibc
+import SystemPackage
+internal import SystemSupport
 
 /// Finds the file server export that holds a path, from /proc/self/mountinfo.
 package enum MountLocation {
-    /// Longest line of the kernel's list that is read.
-    private static let lineByteLimit = 16 << 10
+    /// The most that is read of the kernel's list.
+    private static let listByteLimit: Int = 256 << 20
 
     /// "server:/export" and the mounted folder in it, for a path on a network file system; nil for one on a disk of this
     /// machine, and where that is not known. Machines that mount the same export at the same path get the same text.
@@ -33,17 +35,8 @@ package enum MountLocation {
         return Set(points.filter { $0.starts(with: prefix) }.map { folder + $0.dropFirst(prefix.count - 1) })
     }
 
-    private static func lines() -> [[UInt8]] {
-        let list = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC)
-        guard list >= 0 else { return [] }
-        defer { close(list) }
-        var found: [[UInt8]] = []
-        let source = ByteSource(descriptor: list, name: "mountinfo")
-        _ = try? RecordReader.read(source, separator: 0x0A, limit: lineByteLimit) { line, _ in
-            if let line { found.append(Array(line)) }
-            return true
-        }
-        return found
+    private static func lines() -> [ArraySlice<UInt8>] {
+        ((try? Files.read("/proc/self/mountinfo", upTo: listByteLimit)) ?? []).split(separator: 0x0A)
     }
 
     /// Reads a line of proc(5)'s mountinfo: "36 35 0:51 /scans /mnt rw shared:1 - nfs4 server:/export rw".

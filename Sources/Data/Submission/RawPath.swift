@@ -10,25 +10,11 @@ package enum RawPath {
     package static func absolute(_ path: [UInt8], base: [UInt8]) -> [UInt8] {
         if isPlain(path) { return path }
         var components: [ArraySlice<UInt8>] = []
-        func append(_ bytes: [UInt8]) {
-            for component in bytes.split(separator: slash) {
-                if component.elementsEqual([dot]) { continue }
-                if component.elementsEqual([dot, dot]) {
-                    _ = components.popLast()
-                } else {
-                    components.append(component)
-                }
-            }
+        for component in (path.first == slash ? path : join(base, path)).split(separator: slash)
+        where !component.elementsEqual([dot]) {
+            if component.elementsEqual([dot, dot]) { _ = components.popLast() } else { components.append(component) }
         }
-        if path.first != slash { append(base) }
-        append(path)
-        if components.isEmpty { return [slash] }
-        var result: [UInt8] = []
-        for component in components {
-            result.append(slash)
-            result += component
-        }
-        return result
+        return [slash] + components.joined(separator: [slash])
     }
 
     /// Whether a path is absolute and has neither empty components nor those that begin with a dot: it is what it says.

@@ -107,10 +107,9 @@ package struct SinkOutputs: Sendable {
     }
 
     private static func isLabel(at path: [UInt8]) -> Bool {
-        var status = stat()
         // Opening a FIFO of that name would block.
-        guard let text = String(validating: path, as: UTF8.self), stat(text, &status) == 0,
-            status.st_mode & S_IFMT == S_IFREG, let json = try? Files.read(text, upTo: labelByteLimit)
+        guard let text = String(validating: path, as: UTF8.self), FileStatus(path)?.isFile == true,
+            let json = try? Files.read(text, upTo: labelByteLimit)
         else { return false }
         return deliversPDFs(label: json)
     }

@@ -55,6 +55,13 @@ extension SourceFeed {
         }
     }
 
+    /// The IIIF manifest that `checkManifest` has found, and whose size it has bounded, for an export that describes the same
+    /// book; nil for another kind of list. Blocks.
+    package func iiifDocument() throws(SubmissionError) -> [UInt8]? {
+        guard let manifest, book?.hasFileGroups == false else { return nil }
+        return try withManifest(manifest, BookManifest.whole)
+    }
+
     /// Whether a source is a METS file or a IIIF manifest. Reads it unless it is named like an image.
     package func isBookManifest(_ source: [UInt8]) -> Bool {
         let reference = SourceReference(bytes: source)
@@ -104,9 +111,9 @@ extension SourceFeed {
     }
 
     /// Opens a manifest and reads it as text.
-    func withManifest(
-        _ path: [UInt8], _ body: (inout ByteSource, String) throws(SubmissionError) -> Void
-    ) throws(SubmissionError) {
+    func withManifest<Value>(
+        _ path: [UInt8], _ body: (inout ByteSource, String) throws(SubmissionError) -> Value
+    ) throws(SubmissionError) -> Value {
         let name: String = Self.name(ofManifest: path)
         if Self.isRemote(path) {
             var source = try remotes.bytes(of: SourceReference(bytes: path)).text()
@@ -118,7 +125,7 @@ extension SourceFeed {
         }
         defer { close(descriptor) }
         var source = try ByteSource(descriptor: descriptor, name: "the manifest \(name)").text()
-        try body(&source, name)
+        return try body(&source, name)
     }
 
     // MARK: Standard input

@@ -34,10 +34,9 @@ extension SourceFeed {
     /// A URL of a web server as it is written: one of a list in Latin-1 has bytes that are no text, and would be shown as a file.
     static func written(_ source: SourceReference) -> SourceReference {
         guard !source.isInBucket, String(validating: source.bytes, as: UTF8.self) == nil else { return source }
-        let digits = Array("0123456789ABCDEF".utf8)
         return SourceReference(
-            bytes: source.bytes.flatMap { byte in
-                byte < 0x80 ? [byte] : [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
+            bytes: source.bytes.flatMap {
+                $0 < 0x80 ? [$0] : Array(PercentEncoding.encode([$0], keepsSlash: true).utf8)
             })
     }
 
@@ -112,7 +111,7 @@ extension SourceFeed {
     }
 
     /// - Parameter isNamed: whether the object is wanted whatever it is.
-    private static func item(
+    static func item(
         _ source: SourceReference, _ fingerprint: SourceFingerprint?, _ storageClass: StorageClass?, isNamed: Bool,
         rules: LanguageRules
     ) -> FeedItem {
@@ -139,26 +138,12 @@ extension SourceFeed {
             let name = file.text
             var source = try remotes.bytes(of: file)
             if file.bytes.suffix(3).elementsEqual(".gz".utf8) { source = try .gunzip(source, name: name) }
-            var reader = CSVReader()
-            func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
-                switch inventory.entry(row, location: "\(name) line \(line)") {
-                case nil: return true
-                case .skipped(let row, let reason):
-                    return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
-                case .object(let source, let fingerprint, let storageClass):
-                    guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
-                        return body(.failed(source: source, Failure(.objectMissing, "not the name of an object")))
-                    }
-                    return body(
-                        Self.item(source, fingerprint, storageClass, isNamed: filter.names(source), rules: rules))
-                }
+            var reader = CSVReader(source)
+            while let (row, line) = try reader.next() {
+                let item: FeedItem? = inventory.item(
+                    row, location: "\(name) line \(line)", rules: rules, filter: filter)
+                if let item, !body(item) { return }
             }
-            while true {
-                let piece = try source.read()
-                if piece.isEmpty { break }
-                guard try reader.feed(piece, body: take) else { return }
-            }
-            guard try reader.finish(body: take) else { return }
         }
     }
 }

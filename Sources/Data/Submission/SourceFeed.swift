@@ -97,15 +97,12 @@ package struct SourceFeed: Sendable {
         sources: [[UInt8]], manifest: [UInt8]?, isNullSeparated: Bool, rules: LanguageRules,
         remotes: any RemoteListing = NoRemoteListing(), base: [UInt8]? = nil
     ) throws(SubmissionError) {
-        guard let folder = base ?? FileSystem.currentDirectory() else {
-            throw SubmissionError("the current directory cannot be found", hint: "change to one that exists")
-        }
         self.sources = sources
         self.manifest = manifest
         self.isNullSeparated = isNullSeparated
         self.rules = rules
         self.remotes = remotes
-        self.base = folder
+        self.base = if let base { base } else { try FileSystem.currentDirectory() }
         for source in sources {
             if source.isEmpty { throw SubmissionError("an empty SOURCE") }
             if let complaint = Self.complaint(aboutURL: SourceReference(bytes: source)) {
@@ -146,13 +143,13 @@ package struct SourceFeed: Sendable {
     /// A source as a command line names it, as the cluster knows it: an absolute path, or a URL as it is.
     package static func absolute(_ given: [UInt8]) throws(SubmissionError) -> [UInt8] {
         if isRemote(given) { return given }
-        if given.starts(with: Array("file:///".utf8)) {
-            return SourceReference(text: String(decoding: given, as: UTF8.self)).bytes
-        }
-        guard let base = FileSystem.currentDirectory() else {
-            throw SubmissionError("the current directory cannot be found", hint: "change to one that exists")
-        }
-        return RawPath.absolute(given, base: base)
+        if let path = path(ofURL: given) { return path }
+        return RawPath.absolute(given, base: try FileSystem.currentDirectory())
+    }
+
+    /// Reads the text form of a name that is not UTF-8, as every command prints it. Nil for any other name.
+    static func path(ofURL name: [UInt8]) -> [UInt8]? {
+        name.starts(with: "file:///".utf8) ? SourceReference(text: String(decoding: name, as: UTF8.self)).bytes : nil
     }
 
     /// Calls `body` with everything that is found, in order; it returns false to end.
@@ -207,19 +204,16 @@ package struct SourceFeed: Sendable {
         guard entries.allSatisfy({ body(.entry($0)) }) else { return }
         var rest = sources[...]
         while let source = rest.first {
-            let goesOn: Bool
             let prefixes = rest.prefix { SourceReference(bytes: $0).isInBucket }
-            if !prefixes.isEmpty {
-                rest = rest.dropFirst(prefixes.count)
-                if try !list(prefixes.map { SourceReference(bytes: $0) }, body) { return }
-                continue
-            }
-            rest = rest.dropFirst()
-            if source == [UInt8(ascii: "-")] {
-                goesOn = try readStandardInput(body)
-            } else {
-                goesOn = give(source, base: base, body)
-            }
+            rest.removeFirst(max(prefixes.count, 1))
+            let goesOn: Bool =
+                if !prefixes.isEmpty {
+                    try list(prefixes.map { SourceReference(bytes: $0) }, body)
+                } else if source == [UInt8(ascii: "-")] {
+                    try readStandardInput(body)
+                } else {
+                    give(source, base: base, body)
+                }
             if !goesOn { return }
         }
         if let manifest { try readManifest(manifest, body) }
@@ -242,21 +236,16 @@ package struct SourceFeed: Sendable {
         if let complaint = Self.complaint(aboutURL: SourceReference(bytes: given)) {
             return fail(Array(given.prefix { $0 != UInt8(ascii: "?") }), .sourceUnreadable, complaint)
         }
-        // The text form of a name that is not UTF-8, as every command prints it.
-        let isTextForm = given.starts(with: Array("file:///".utf8))
-        let named = isTextForm ? SourceReference(text: String(decoding: given, as: UTF8.self)).bytes : given
+        let named: [UInt8] = Self.path(ofURL: given) ?? given
         if named.contains(0) { return fail(given, .sourceMissing, "a name cannot contain a NUL byte") }
         var path = RawPath.absolute(named, base: base)
-        var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.examine(at: path, followLinks: true)
-        let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno
+        var found: FileFacts? = FileFacts.examine(at: path, followLinks: true)
+        let failure: CInt = errno
         if found == nil, let listed {
-            for form in ListedName.otherForms(of: named, wholeLine: listed.wholeLine) {
+            for form in ListedName.otherForms(of: named, wholeLine: listed.wholeLine) where found == nil {
                 let other = RawPath.absolute(form, base: base)
-                guard other.count <= DirectoryWalk.pathByteLimit else { continue }
                 found = FileFacts.examine(at: other, followLinks: true)
-                if found == nil { continue }
-                path = other
-                break
+                if found != nil { path = other }
             }
         }
         guard let facts = found else {

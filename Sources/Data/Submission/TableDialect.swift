@@ -16,8 +16,6 @@ struct TableDialect {
     /// What a person should know about the columns.
     private(set) var note: String?
 
-    var reader: CSVReader { CSVReader(separator: separator) }
-
     /// Finds the header, the first row with a column for the sources. Throws what is there instead, and what to do.
     init(of beginning: [UInt8], name: String) throws(SubmissionError) {
         let tables = [UInt8(ascii: ","), UInt8(ascii: ";"), 0x09].map { separator in
@@ -61,16 +59,13 @@ struct TableDialect {
     private static func rows(
         _ beginning: [UInt8], _ separator: UInt8
     ) -> [(line: Int, names: [String])] {
-        var reader = CSVReader(separator: separator)
+        var reader = CSVReader(ByteSource(bytes: beginning), separator: separator)
         var rows: [(line: Int, names: [String])] = []
-        func take(_ row: CSVReader.Row, _ line: Int) -> Bool {
-            if case .fields(let fields) = row {
-                let names = fields.map { LegacyText.text(ListedName.trimmed($0)) }
-                if names.contains(where: { !$0.isEmpty }) { rows.append((line, names)) }
-            }
-            return rows.count < headerRowCount
+        while rows.count < headerRowCount, let (row, line) = try? reader.next() {
+            guard case .fields(let fields) = row else { continue }
+            let names = fields.map { LegacyText.text(ListedName.trimmed($0)) }
+            if names.contains(where: { !$0.isEmpty }) { rows.append((line, names)) }
         }
-        if (try? reader.feed(beginning, body: take)) == true { _ = try? reader.finish(body: take) }
         return rows
     }
 

@@ -53,7 +53,7 @@ extension ByteSource {
 
     /// Reads ahead until `isEnough`, the end, or `limit` bytes; the source gives them out again.
     mutating func beginning(
-        limit: Int, until isEnough: ([UInt8]) -> Bool
+        limit: Int, until isEnough: ([UInt8]) -> Bool = { _ in false }
     ) throws(SubmissionError) -> (bytes: [UInt8], isAll: Bool) {
         var bytes: [UInt8] = []
         var isAll = false
@@ -65,6 +65,13 @@ extension ByteSource {
         }
         self = following(bytes)
         return (bytes, isAll)
+    }
+
+    /// All bytes. Throws if there are more than `limit`. `name` is for messages.
+    mutating func whole(limit: Int, name: String) throws(SubmissionError) -> [UInt8] {
+        let (bytes, isAll) = try beginning(limit: limit + 1)
+        guard isAll else { throw SubmissionError("\(name) is larger than \(limit >> 20) MiB") }
+        return bytes
     }
 }
 

@@ -18,11 +18,6 @@ extension HostAddress {
         /// With port 0.
         package let endpoint: Endpoint
         package var description: String { "\(name) \(endpoint.host)" }
-
-        package init(name: String, endpoint: Endpoint) {
-            self.name = name
-            self.endpoint = endpoint
-        }
     }
 
     /// Addresses that stand for "anywhere else" when the default route is asked for (RFC 5737, RFC 3849). Nothing is sent.

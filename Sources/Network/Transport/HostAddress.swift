@@ -51,14 +51,11 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         let name = parts[0]
         guard !name.isEmpty else { throw wrong("the host is missing") }
         guard name.utf8.count <= Self.nameByteCount else { throw wrong("the host name is too long") }
-        guard name.utf8.allSatisfy(Self.isNameByte) else {
+        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }) else {
             throw wrong("a host name may contain letters, digits, dots and hyphens only")
         }
         // What looks like an IPv4 address has to be one: a resolver would take "10.1" for 10.0.0.1.
-        let hasOnlyDigitsAndDots = name.utf8.allSatisfy {
-            UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 || $0 == UInt8(ascii: ".")
-        }
-        if hasOnlyDigitsAndDots && Self.numeric(String(name)) == nil {
+        if name.allSatisfy({ $0.isNumber || $0 == "." }), Self.numeric(String(name)) == nil {
             throw wrong("\"\(name)\" is not an IPv4 address")
         }
         host = String(name)
@@ -67,15 +64,6 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// As `init` reads it.
     package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
-
-    private static func isNameByte(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_"):
-            true
-        default: false
-        }
-    }
 
     // MARK: Addresses
 
@@ -95,36 +83,26 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
     package func resolve(timeout: Duration = .seconds(10)) async -> Result<[Endpoint], TransportFailure> {
         if let address = Self.numeric(host) { return .success([address.with(port: port)]) }
         let eventLoop = MultiThreadedEventLoopGroup.singleton.any()
-        let answer = eventLoop.makePromise(of: Result<[Endpoint], TransportFailure>.self)
-        let host = host
-        let port = port
+        let answer = eventLoop.makePromise(of: [Endpoint].self)
         let isStarted = OSThread.tryToStart("resolve") {
-            answer.succeed(Self.resolveBlocking(host, port))
+            answer.completeWith(Self.resolveBlocking(host, port).mapError { $0 })
         }
         if !isStarted {
-            answer.succeed(
-                .failure(TransportFailure(.system, "host \(host): no thread could be started to resolve it")))
+            answer.fail(TransportFailure(.system, "host \(host): no thread could be started to resolve it"))
         }
         let timer = eventLoop.scheduleTask(in: TimeAmount(timeout)) {
-            answer.succeed(
-                .failure(
-                    TransportFailure(
-                        .timedOut, "host \(host): no name server answered in \(timeout.text)",
-                        hint: "see /etc/resolv.conf, or use an IP address")))
+            answer.fail(
+                TransportFailure(
+                    .timedOut, "host \(host): no name server answered in \(timeout.text)",
+                    hint: "see /etc/resolv.conf, or use an IP address"))
         }
         defer { timer.cancel() }
         return await withTaskCancellationHandler {
-            await Self.value(answer)
+            do { return .success(try await answer.futureResult.get()) } catch {
+                return .failure(error as? TransportFailure ?? TransportFailure(.system, "\(error)"))
+            }
         } onCancel: {
-            answer.succeed(.failure(TransportFailure(.timedOut, "host \(host): the lookup was cancelled")))
-        }
-    }
-
-    private static func value(
-        _ answer: EventLoopPromise<Result<[Endpoint], TransportFailure>>
-    ) async -> Result<[Endpoint], TransportFailure> {
-        do { return try await answer.futureResult.get() } catch {
-            return .failure(TransportFailure(.system, "\(error)"))
+            answer.fail(TransportFailure(.timedOut, "host \(host): the lookup was cancelled"))
         }
     }
 
@@ -166,5 +144,4 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         default: return TransportFailure(.unknownHost, "host \(host): \(String(cString: gai_strerror(code)))")
         }
     }
-
 }

@@ -29,7 +29,7 @@ extension PeerClients {
     ) async -> Result<Call.Output, PeerFailure> {
         let isFarBelow = estimatedByteCount.map { $0 < requestByteLimit / 2 } ?? false
         if !isFarBelow, let failure = tooLarge(request, endpoint) { return .failure(failure) }
-        return await attempt(endpoint, member, .total(timeout)) { client, options, _ in
+        return await attempt(endpoint, member, .total, timeout: timeout) { client, options, _ in
             try await client.unary(
                 request: ClientRequest(message: request), descriptor: Call.descriptor,
                 serializer: ProtobufSerializer<Call.Input>(), deserializer: ProtobufDeserializer<Call.Output>(),
@@ -69,33 +69,29 @@ extension PeerClients {
         if let failure = tooLarge(request, endpoint) { return .failure(failure) }
         let hasReceived = Atomic(false)
         return await attempt(
-            endpoint, member, .silence(silence), canRepeat: { !hasReceived.load(ordering: .relaxed) }
+            endpoint, member, .silence, timeout: silence, canRepeat: { !hasReceived.load(ordering: .relaxed) }
         ) { client, options, _ in
             let watch = SilenceWatch(limit: silence)
             let stopped = StoppedBox()
-            do {
-                try await watch.run {
-                    watch.begin()
-                    try await client.serverStreaming(
-                        request: ClientRequest(message: request), descriptor: Call.descriptor,
-                        serializer: ProtobufSerializer<Call.Input>(), deserializer: ProtobufDeserializer<Call.Output>(),
-                        options: options
-                    ) { response in
-                        for try await message in response.messages {
-                            hasReceived.store(true, ordering: .relaxed)
-                            watch.end()
-                            try await stopped.noting(endpoint) {
-                                if let byteCount = excessiveChunk(message) {
-                                    throw PeerFailure(.tooLarge, "\(endpoint) sent a chunk of \(byteCount) bytes")
-                                }
-                                try await receive(message)
+            try await stopped.run(watch) {
+                watch.begin()
+                try await client.serverStreaming(
+                    request: ClientRequest(message: request), descriptor: Call.descriptor,
+                    serializer: ProtobufSerializer<Call.Input>(), deserializer: ProtobufDeserializer<Call.Output>(),
+                    options: options
+                ) { response in
+                    for try await message in response.messages {
+                        hasReceived.store(true, ordering: .relaxed)
+                        watch.end()
+                        try await stopped.noting(endpoint) {
+                            if let byteCount = excessiveChunk(message) {
+                                throw PeerFailure(.tooLarge, "\(endpoint) sent a chunk of \(byteCount) bytes")
                             }
-                            watch.begin()
+                            try await receive(message)
                         }
+                        watch.begin()
                     }
                 }
-            } catch {
-                throw stopped.failure ?? error
             }
         }
     }
@@ -110,7 +106,7 @@ extension PeerClients {
         produce:
             @escaping @Sendable (_ send: @escaping @Sendable (Call.Input) async throws -> Void) async throws -> Void
     ) async -> Result<Call.Output, PeerFailure> {
-        await attempt(endpoint, member, .silence(silence)) { client, options, eventLoop in
+        await attempt(endpoint, member, .silence, timeout: silence) { client, options, eventLoop in
             let watch = SilenceWatch(limit: silence)
             let stopped = StoppedBox()
             let pacer = Pacer(eventLoop, every: 1)
@@ -137,18 +133,14 @@ extension PeerClients {
                 // For the answer.
                 watch.begin()
             }
-            do {
-                return try await watch.run {
-                    try await client.clientStreaming(
-                        request: request, descriptor: Call.descriptor, serializer: ProtobufSerializer<Call.Input>(),
-                        deserializer: ProtobufDeserializer<Call.Output>(), options: options
-                    ) { response in
-                        await producer.stop()
-                        return try response.message
-                    }
+            return try await stopped.run(watch) {
+                try await client.clientStreaming(
+                    request: request, descriptor: Call.descriptor, serializer: ProtobufSerializer<Call.Input>(),
+                    deserializer: ProtobufDeserializer<Call.Output>(), options: options
+                ) { response in
+                    await producer.stop()
+                    return try response.message
                 }
-            } catch {
-                throw stopped.failure ?? error
             }
         }
     }
@@ -172,7 +164,12 @@ private struct SendingEnded: Error {}
 private final class StoppedBox: Sendable {
     private let box = Mutex<PeerFailure?>(nil)
 
-    var failure: PeerFailure? { box.withLock { $0 } }
+    /// Runs the call under a watch. What the closure threw goes before any other error.
+    func run<Value: Sendable>(_ watch: SilenceWatch, _ call: @escaping @Sendable () async throws -> Value) async throws
+        -> Value
+    {
+        do { return try await watch.run(call) } catch { throw box.withLock { $0 } ?? error }
+    }
 
     func noting(_ endpoint: Endpoint, _ body: () async throws -> Void) async throws {
         do {

@@ -85,18 +85,12 @@ package final class PeerClients: Sendable {
 
     // MARK: Attempts
 
-    /// The timeout of a call to a peer: either for the whole call, or for each period of silence.
-    enum CallTimeout {
+    /// What the timeout of a call to a peer bounds: either the whole call, or each period of silence.
+    enum Bound {
         /// Everything, connecting included.
-        case total(Duration)
+        case total
         /// Connecting, and then each wait for the other side.
-        case silence(Duration)
-
-        var duration: Duration {
-            switch self {
-            case .total(let duration), .silence(let duration): duration
-            }
-        }
+        case silence
     }
 
     /// A server breaks the stream of a request above its limit without a word of why.
@@ -111,11 +105,10 @@ package final class PeerClients: Sendable {
     ///   - canRepeat: whether the call may be made once more when its connection broke.
     ///   - body: makes the call; gets the connection's thread too.
     func attempt<Response: Sendable>(
-        _ endpoint: Endpoint, _ member: NodeID?, _ limit: CallTimeout,
+        _ endpoint: Endpoint, _ member: NodeID?, _ limit: Bound, timeout: Duration,
         canRepeat: @Sendable () -> Bool = { true },
         _ body: @Sendable (PeerClient, CallOptions, any EventLoop) async throws -> Response
     ) async -> Result<Response, PeerFailure> {
-        let timeout = limit.duration
         var deadline = NIODeadline.now() + TimeAmount(timeout)
         var failure = PeerFailure.cancelled(endpoint)
         for attempt in 1...Self.attemptCount {
@@ -123,7 +116,7 @@ package final class PeerClients: Sendable {
                 return .failure(.cancelled(endpoint))
             }
             defer { connection.end() }
-            if case .silence = limit { deadline = .now() + TimeAmount(timeout) }
+            if limit == .silence { deadline = .now() + TimeAmount(timeout) }
             let client: PeerClient
             do {
                 client = try await connection.client(until: deadline, timeout: timeout)
@@ -135,7 +128,7 @@ package final class PeerClients: Sendable {
             }
             let start = NIODeadline.now()
             var options = CallOptions.defaults
-            if case .total = limit { options.timeout = .nanoseconds(max(0, (deadline - start).nanoseconds)) }
+            if limit == .total { options.timeout = .nanoseconds(max(0, (deadline - start).nanoseconds)) }
             // The wrapped channel of gRPC takes the limit of requests for the one of responses; requests are bounded by
             // the server.
             options.maxRequestMessageBytes = TransportLimits.responseByteCount

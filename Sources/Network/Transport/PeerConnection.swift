@@ -203,15 +203,12 @@ private final class ConnectionWatch: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let connection: PeerConnection
-    private var isEstablished = false
     private var isVerified = false
-    private var stage: PeerFailure.Stage = .connecting
     private var timeout: Scheduled<Void>?
 
     init(_ connection: PeerConnection) { self.connection = connection }
 
     func channelActive(context: ChannelHandlerContext) {
-        stage = .handshaking
         connection.connected()
         let connection = connection
         let channel = context.channel
@@ -241,25 +238,24 @@ private final class ConnectionWatch: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard isVerified else { return }
-        if !isEstablished {
-            isEstablished = true
-            timeout?.cancel()
-        }
+        timeout.take()?.cancel()
         connection.heard()
         context.fireChannelRead(data)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if isEstablished {
+        if connection.stage == .established {
             context.fireErrorCaught(error)
         } else {
-            refuse(.handshake(error, with: connection.endpoint, stage: stage), context)
+            refuse(.handshake(error, with: connection.endpoint, stage: connection.stage), context)
         }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
         timeout?.cancel()
-        if !isEstablished { connection.fail(.handshake(nil, with: connection.endpoint, stage: stage)) }
+        if connection.stage != .established {
+            connection.fail(.handshake(nil, with: connection.endpoint, stage: connection.stage))
+        }
         context.fireChannelInactive()
     }
 

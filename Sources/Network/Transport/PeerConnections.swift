@@ -28,12 +28,8 @@ package struct PeerServerStatistics: Hashable, Sendable {
 
 /// See the file's head.
 final class ConnectionRegistry: Sendable {
-    /// Why a handshake ended.
-    enum Refusal {
-        case wrongKey
-        case failedHandshake
-        case timedOut
-    }
+    /// Why a handshake ended: the statistic that counts it.
+    typealias Refusal = WritableKeyPath<PeerServerStatistics, Int>
 
     private struct Entry {
         let peer: PeerCertificate
@@ -47,6 +43,12 @@ final class ConnectionRegistry: Sendable {
     }
 
     private let state = Mutex(State())
+    private let identity: Mutex<TLSIdentity>
+
+    init(_ identity: TLSIdentity) { self.identity = Mutex(identity) }
+
+    /// For the next connection.
+    var context: NIOSSLContext { identity.withLock { $0.server } }
 
     var statistics: PeerServerStatistics { state.withLock { $0.statistics } }
 
@@ -97,20 +99,14 @@ final class ConnectionRegistry: Sendable {
         }
     }
 
-    func count(_ refusal: Refusal) {
-        state.withLock { state in
-            switch refusal {
-            case .wrongKey: state.statistics.wrongKeyCount += 1
-            case .failedHandshake: state.statistics.failedHandshakeCount += 1
-            case .timedOut: state.statistics.timedOutHandshakeCount += 1
-            }
-        }
-    }
+    func count(_ refusal: Refusal) { state.withLock { $0.statistics[keyPath: refusal] += 1 } }
 
-    /// Asks connections whose key is trusted no longer to end: running calls finish within the grace period.
-    func closeConnections(withoutKeys trusted: [String]) {
+    /// Takes another identity, and asks connections whose key is trusted no longer to end: running calls finish within the
+    /// grace period.
+    func replace(_ new: TLSIdentity) {
+        identity.withLock { $0 = new }
         let outdated = state.withLock { state in
-            state.entries.values.filter { !trusted.contains($0.peer.keyDigest) }.map(\.channel)
+            state.entries.values.filter { !new.keyDigests.contains($0.peer.keyDigest) }.map(\.channel)
         }
         for channel in outdated {
             channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
@@ -172,14 +168,14 @@ final class AcceptedConnectionHandler: ChannelInboundHandler {
         let loopBound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         timeout = context.eventLoop.scheduleTask(in: TimeAmount(TransportLimits.handshakeTimeout)) {
             let (handler, context) = loopBound.value
-            handler.refuse(.timedOut, context)
+            handler.refuse(\.timedOutHandshakeCount, context)
         }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) { end(context) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        if state == .handshaking { refuse(.failedHandshake, context) }
+        if state == .handshaking { refuse(\.failedHandshakeCount, context) }
         end(context)
         context.fireChannelInactive()
     }
@@ -189,7 +185,7 @@ final class AcceptedConnectionHandler: ChannelInboundHandler {
             timeout?.cancel()
             let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate()
             guard let peer = PeerCertificate(verified: certificate) else {
-                refuse(.failedHandshake, context)
+                refuse(\.failedHandshakeCount, context)
                 return
             }
             state = .verified
@@ -202,7 +198,7 @@ final class AcceptedConnectionHandler: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch state {
         case .handshaking:
-            refuse(TLSFailure(error) == .untrusted ? .wrongKey : .failedHandshake, context)
+            refuse(TLSFailure(error) == .untrusted ? \.wrongKeyCount : \.failedHandshakeCount, context)
         case .verified: context.fireErrorCaught(error)
         case .refused: break
         }

@@ -60,10 +60,6 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
         guard let code = (error as? IOError)?.errnoCode else {
             return PeerFailure(.local, "no connection to \(endpoint): \(error)")
         }
-        return connecting(errno: code, to: endpoint)
-    }
-
-    static func connecting(errno code: CInt, to endpoint: Endpoint) -> PeerFailure {
         switch code {
         case ECONNREFUSED:
             return PeerFailure(.refused, "connection refused by \(endpoint): no node listens there")
@@ -121,14 +117,12 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
                 .wrongKey,
                 "TLS: wrong cluster key: the node at \(endpoint) and this one have no key in common; "
                     + "`node keys` shows the digests on both sides")
-        case .closed:
+        case .closed,
+            .other where error is IOError:
             return PeerFailure(.closed, "\(endpoint) closed the connection in the TLS handshake; is it a node?")
         case .notTLS:
             return PeerFailure(.notANode, "TLS: what listens at \(endpoint) is not a node of this version")
         case .other:
-            if error is IOError {
-                return PeerFailure(.closed, "\(endpoint) closed the connection in the TLS handshake; is it a node?")
-            }
             return PeerFailure(.notANode, "TLS: handshake failed with \(endpoint): \(error)")
         }
     }

@@ -17,7 +17,7 @@ package struct PeerHandlers: Sendable {
     /// takes nothing for `TransportLimits.streamSilence`.
     package typealias Send<Message> = @Sendable (Message) async throws -> Void
 
-    fileprivate var entries: [any PeerEntry] = []
+    private var entries: [@Sendable (inout RPCRouter<PeerTransport>, AnswerPath) -> Void] = []
 
     package init() {}
 
@@ -30,18 +30,17 @@ package struct PeerHandlers: Sendable {
         _ handler: @escaping @Sendable (Call.Input, NodeID) async throws -> Call.Output
     ) {
         let gate = DeliveryGate()
-        entries.append(
-            Entry<Call> { path, request, context in
-                let message = try await ServerRequest(stream: request).message
-                return StreamingServerResponse(
-                    single: ServerResponse(
-                        message: try await path.answer(context) { peer in
-                            guard let busy else { return try await handler(message, peer) }
-                            guard gate.enter(peer) else { return busy }
-                            defer { gate.leave(peer) }
-                            return try await handler(message, peer)
-                        }))
-            })
+        add(call) { path, request, context in
+            let message = try await ServerRequest(stream: request).message
+            return StreamingServerResponse(
+                single: ServerResponse(
+                    message: try await path.answer(context) { peer in
+                        guard let busy else { return try await handler(message, peer) }
+                        guard gate.enter(peer) else { return busy }
+                        defer { gate.leave(peer) }
+                        return try await handler(message, peer)
+                    }))
+        }
     }
 
     /// A call that is answered with a stream.
@@ -52,16 +51,15 @@ package struct PeerHandlers: Sendable {
         _ call: Call.Type, window: @escaping @Sendable (Call.Input) -> Int = { _ in 1 },
         _ handler: @escaping @Sendable (Call.Input, NodeID, @escaping Send<Call.Output>) async throws -> Void
     ) {
-        entries.append(
-            Entry<Call> { path, request, context in
-                let message = try await ServerRequest(stream: request).message
-                return StreamingServerResponse { writer in
-                    try await path.stream(writer, context, window: window(message)) {
-                        try await handler(message, $0, $1)
-                    }
-                    return [:]
+        add(call) { path, request, context in
+            let message = try await ServerRequest(stream: request).message
+            return StreamingServerResponse { writer in
+                try await path.stream(writer, context, window: window(message)) {
+                    try await handler(message, $0, $1)
                 }
-            })
+                return [:]
+            }
+        }
     }
 
     /// A call that sends a stream. The handler returns, or throws, as soon as it wants no more.
@@ -71,12 +69,30 @@ package struct PeerHandlers: Sendable {
         _ call: Call.Type, isOpenEnded: Bool = false,
         _ handler: @escaping @Sendable (PeerStream<Call.Input>, NodeID) async throws -> Call.Output
     ) {
-        entries.append(
-            Entry<Call> { path, request, context in
-                StreamingServerResponse(
-                    single: ServerResponse(
-                        message: try await path.receive(request.messages, context, isOpenEnded: isOpenEnded, handler)))
-            })
+        add(call) { path, request, context in
+            StreamingServerResponse(
+                single: ServerResponse(
+                    message: try await path.receive(request.messages, context, isOpenEnded: isOpenEnded, handler)))
+        }
+    }
+
+    private mutating func add<Call: PeerCall>(
+        _ call: Call.Type,
+        _ handle:
+            @escaping @Sendable (AnswerPath, StreamingServerRequest<Call.Input>, ServerContext) async throws ->
+            StreamingServerResponse<Call.Output>
+    ) {
+        entries.append { router, path in
+            router.registerHandler(
+                forMethod: Call.descriptor, deserializer: ProtobufDeserializer<Call.Input>(),
+                serializer: ProtobufSerializer<Call.Output>()
+            ) { try await handle(path, $0, $1) }
+        }
+    }
+
+    /// The handlers as gRPC wants them.
+    func router(for path: AnswerPath) -> RPCRouter<PeerTransport> {
+        entries.reduce(into: RPCRouter()) { router, entry in entry(&router, path) }
     }
 }
 
@@ -107,33 +123,6 @@ package struct PeerStream<Element: Sendable>: AsyncSequence, Sendable {
 }
 
 // MARK: gRPC
-
-/// The handlers as a gRPC service.
-struct PeerService: RegistrableRPCService {
-    let answers: PeerHandlers
-    let path: AnswerPath
-
-    func registerMethods<Transport: ServerTransport>(with router: inout RPCRouter<Transport>) {
-        for entry in answers.entries { entry.register(with: &router, path) }
-    }
-}
-
-private protocol PeerEntry: Sendable {
-    func register<Transport: ServerTransport>(with router: inout RPCRouter<Transport>, _ path: AnswerPath)
-}
-
-private struct Entry<Call: PeerCall>: PeerEntry {
-    let handle:
-        @Sendable (AnswerPath, StreamingServerRequest<Call.Input>, ServerContext) async throws ->
-            StreamingServerResponse<Call.Output>
-
-    func register<Transport: ServerTransport>(with router: inout RPCRouter<Transport>, _ path: AnswerPath) {
-        router.registerHandler(
-            forMethod: Call.descriptor, deserializer: ProtobufDeserializer<Call.Input>(),
-            serializer: ProtobufSerializer<Call.Output>()
-        ) { try await handle(path, $0, $1) }
-    }
-}
 
 /// What all calls have in common on the side that answers.
 struct AnswerPath: Sendable {

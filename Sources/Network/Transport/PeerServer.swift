@@ -16,13 +16,14 @@ internal import NIOSSL
 internal import Synchronization
 package import Wire
 
+typealias PeerTransport = HTTP2ServerTransport.Custom<PeerListener>
+
 /// Serves `PeerHandlers` at a TCP endpoint. Starts once and stops once.
 package final class PeerServer: Sendable {
     private let endpoint: Endpoint
     private let node: NodeID
-    private let identity: Mutex<TLSIdentity>
-    private let registry = ConnectionRegistry()
-    private let server: GRPCServer<HTTP2ServerTransport.Custom<PeerListener>>
+    private let registry: ConnectionRegistry
+    private let server: GRPCServer<PeerTransport>
     private let bound: EventLoopPromise<Endpoint>
     private let serving = Mutex<Task<Void, Never>?>(nil)
 
@@ -38,23 +39,16 @@ package final class PeerServer: Sendable {
     ) throws(TransportFailure) {
         self.endpoint = endpoint
         self.node = node
-        identity = Mutex(try TLSIdentity(node: node, keyring: keyring))
+        registry = ConnectionRegistry(try TLSIdentity(node: node, keyring: keyring))
         let group = MultiThreadedEventLoopGroup.singleton
         bound = group.any().makePromise(of: Endpoint.self)
-        let current = CurrentContext()
-        let listener = PeerListener(
-            endpoint: endpoint, context: { current.owner?.identity.withLock { $0.server } }, registry: registry,
-            bound: bound, eventLoopGroup: group)
-        var config = HTTP2ServerTransport.Custom<PeerListener>.Config.common
+        let listener = PeerListener(endpoint: endpoint, registry: registry, bound: bound, eventLoopGroup: group)
+        var config = PeerTransport.Config.common
         config.http2.maxConcurrentStreams = TransportLimits.streamCount
         config.connection.maxIdleTime = TransportLimits.serverIdleTimeout
         server = GRPCServer(
-            transport: HTTP2ServerTransport.Custom(listenerFactory: listener, config: config),
-            services: [
-                PeerService(
-                    answers: answers, path: AnswerPath(registry: registry, streamSilence: streamSilence))
-            ])
-        current.set(self)
+            transport: PeerTransport(listenerFactory: listener, config: config),
+            router: answers.router(for: AnswerPath(registry: registry, streamSilence: streamSilence)))
     }
 
     package var statistics: PeerServerStatistics { registry.statistics }
@@ -83,9 +77,7 @@ package final class PeerServer: Sendable {
     /// Takes another keyring. New connections follow it at once; those whose key it has not are closed when their
     /// running calls have ended.
     package func replace(keyring: Keyring) throws(TransportFailure) {
-        let new = try TLSIdentity(node: node, keyring: keyring)
-        identity.withLock { $0 = new }
-        registry.closeConnections(withoutKeys: new.keyDigests)
+        registry.replace(try TLSIdentity(node: node, keyring: keyring))
     }
 
     /// Takes no more calls and closes the port; lets running calls finish within the grace period, then breaks their
@@ -114,18 +106,9 @@ package final class PeerServer: Sendable {
     private static let cancellationTimeout = Duration.milliseconds(500)
 }
 
-/// Breaks the circle of a server whose parts need the server.
-private final class CurrentContext: Sendable {
-    private struct Weak { weak var server: PeerServer? }
-    private let box = Mutex(Weak())
-    var owner: PeerServer? { box.withLock { $0.server } }
-    func set(_ server: PeerServer) { box.withLock { $0.server = server } }
-}
-
 /// Listens at a TCP endpoint; takes the TLS context of the moment for each connection.
 struct PeerListener: HTTP2ServerTransport.ListenerFactory {
     let endpoint: Endpoint
-    let context: @Sendable () -> NIOSSLContext?
     let registry: ConnectionRegistry
     let bound: EventLoopPromise<Endpoint>
     let eventLoopGroup: any EventLoopGroup
@@ -163,10 +146,9 @@ struct PeerListener: HTTP2ServerTransport.ListenerFactory {
     }
 
     private func secure(_ channel: any Channel) throws {
-        guard let context = context() else { throw ChannelError.ioOnClosedChannel }
         guard registry.admit() else { throw ChannelError.ioOnClosedChannel }
         let pipeline = channel.pipeline.syncOperations
-        try pipeline.addHandler(NIOSSLServerHandler(context: context))
+        try pipeline.addHandler(NIOSSLServerHandler(context: registry.context))
         try pipeline.addHandler(AcceptedConnectionHandler(registry))
     }
 }

@@ -1,6 +1,6 @@
 // Endpoints as the system and NIO know them.
 //
-// Socket addresses are written and read as bytes at the offsets that the Linux ABI fixes: the C structures belong to
+// Socket addresses are written by NIO, and read as bytes at the offsets that the Linux ABI fixes: the C structures belong to
 // several modules at once (Glibc, CNIOLinux), and which one the compiler asks for depends on what else a file imports.
 
 internal import ClusterModel
@@ -11,9 +11,7 @@ internal import NIOCore
 private enum AddressLayout {
     static let portOffset = 2
     static let ipv4Offset = 4
-    static let ipv4ByteCount = 16
     static let ipv6Offset = 8
-    static let ipv6ByteCount = 28
 }
 
 extension Endpoint {
@@ -25,28 +23,11 @@ extension Endpoint {
     /// - Parameter family: an IPv4 endpoint can be asked for as `AF_INET6`, mapped, for a dual-stack socket.
     /// - Returns: nil when an IPv6 endpoint is asked for as `AF_INET`.
     func withSocketAddress<Result>(
-        family: CInt, _ body: (UnsafePointer<sockaddr>, socklen_t) throws -> Result
-    ) rethrows -> Result? {
-        let isShort = family == AF_INET
-        if isShort && !isIPv4 { return nil }
-        let length = isShort ? AddressLayout.ipv4ByteCount : AddressLayout.ipv6ByteCount
-        return try withUnsafeTemporaryAllocation(
-            byteCount: AddressLayout.ipv6ByteCount, alignment: MemoryLayout<UInt64>.alignment
-        ) { buffer in
-            buffer.initializeMemory(as: UInt8.self, repeating: 0)
-            buffer.storeBytes(of: UInt16(family), as: UInt16.self)
-            buffer.storeBytes(of: port.bigEndian, toByteOffset: AddressLayout.portOffset, as: UInt16.self)
-            if isShort {
-                let value = UInt32(truncatingIfNeeded: address.low).bigEndian
-                buffer.storeBytes(of: value, toByteOffset: AddressLayout.ipv4Offset, as: UInt32.self)
-            } else {
-                let offset = AddressLayout.ipv6Offset
-                buffer.storeBytes(of: address.high.bigEndian, toByteOffset: offset, as: UInt64.self)
-                buffer.storeBytes(of: address.low.bigEndian, toByteOffset: offset + 8, as: UInt64.self)
-            }
-            guard let start = buffer.baseAddress else { return nil }
-            return try body(UnsafePointer(start.assumingMemoryBound(to: sockaddr.self)), socklen_t(length))
-        }
+        family: CInt, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Result
+    ) -> Result? {
+        guard family == AF_INET6 || isIPv4 else { return nil }
+        let packed = ByteBuffer(bytes: family == AF_INET6 ? address.bytes : bytes)
+        return try? SocketAddress(packedIPAddress: packed, port: Int(port)).withSockAddr { body($0, socklen_t($1)) }
     }
 
     /// Reads an address of the system. IPv4-mapped IPv6 addresses become IPv4 endpoints. Returns nil for families

@@ -57,7 +57,7 @@ struct LanguageForOptions: ParsableArguments {
                 "--include and --exclude take at most \(SourceFilter.patternLimit) non-empty patterns.")
         }
         do {
-            _ = try LanguageRules(languageFor.map { ($0, Array($0.utf8)) })
+            _ = try LanguageRules(languageFor.map { Array($0.utf8) })
         } catch {
             throw ValidationError("--language-for: \(error)")
         }
@@ -72,7 +72,7 @@ struct LanguageForOptions: ParsableArguments {
         var list = SourceList(
             arguments.bytes(of: sources), manifest: manifest.map { arguments.bytes(of: $0) },
             isNullSeparated: isNullSeparated,
-            rules: try LanguageRules(languageFor.map { ($0, arguments.bytes(of: $0)) }))
+            rules: try LanguageRules(languageFor.map { arguments.bytes(of: $0) }))
         list.filter = SourceFilter(
             include: include.map { arguments.bytes(of: $0) }, exclude: exclude.map { arguments.bytes(of: $0) },
             fileGroup: fileGroup)
