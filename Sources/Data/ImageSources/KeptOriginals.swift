@@ -9,7 +9,7 @@ package final class KeptOriginals: Sendable {
         let key: JobKey
         let fingerprint: SourceFingerprint?
         let file: OpenFile
-        let until: ContinuousClock.Instant
+        var until: ContinuousClock.Instant
     }
 
     /// The oldest first.
@@ -34,10 +34,8 @@ package final class KeptOriginals: Sendable {
     package func renew(_ key: JobKey) {
         entries.withLock { entries in
             guard let index = entries.firstIndex(where: { $0.key == key }) else { return }
-            let entry: Entry = entries.remove(at: index)
-            entries.append(
-                Entry(key: key, fingerprint: entry.fingerprint, file: entry.file, until: .now + Limits.keptOriginalTime)
-            )
+            entries[index].until = .now + Limits.keptOriginalTime
+            entries.append(entries.remove(at: index))
         }
     }
 

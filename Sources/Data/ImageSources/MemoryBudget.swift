@@ -32,16 +32,11 @@ package final class MemoryGrant: Sendable {
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
 final class MemoryBudget: @unchecked Sendable {
-    private struct Waiter {
-        let ticket: FetchTicket
-        let byteCount: Int
-    }
-
     private let condition = MonotonicCondition()
     private let limit: Int
     private var held = 0
     private var peak = 0
-    private var waiters: [Waiter] = []
+    private var waiters: [FetchTicket] = []
     /// The sequence numbers of the tickets that a slot is waiting for.
     private var urgent: Set<UInt64> = []
 
@@ -60,9 +55,9 @@ final class MemoryBudget: @unchecked Sendable {
         ticket.cancellation.withHandler({ self.wake() }) {
             condition.lock()
             defer { condition.unlock() }
-            waiters.append(Waiter(ticket: ticket, byteCount: byteCount))
+            waiters.append(ticket)
             defer {
-                waiters.removeAll { $0.ticket === ticket }
+                waiters.removeAll { $0 === ticket }
                 condition.broadcast()
             }
             var hasMadeRoom = false
@@ -115,6 +110,6 @@ final class MemoryBudget: @unchecked Sendable {
         func rank(_ ticket: FetchTicket) -> (Int, UInt64) {
             (urgent.contains(ticket.sequence) ? 0 : 1, ticket.sequence)
         }
-        return waiters.allSatisfy { rank($0.ticket) >= rank(ticket) }
+        return waiters.allSatisfy { rank($0) >= rank(ticket) }
     }
 }

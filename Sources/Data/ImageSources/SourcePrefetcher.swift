@@ -19,7 +19,6 @@
 
 package import ClusterModel
 import Dispatch
-import Glibc
 import Synchronization
 internal import SystemSupport
 
@@ -56,6 +55,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
         var isQueued: Bool { if case .queued = self { true } else { false } }
         var isFetching: Bool { if case .fetching = self { true } else { false } }
+        var source: ResolvedSource? { if case .ready(.success(let source), _) = self { source } else { nil } }
     }
 
     private struct WeakSource {
@@ -93,7 +93,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     private var waitingCount = 0
     private var waitingSince: UInt64 = 0
     private var isStopped = false
-    private var threads: [pthread_t] = []
+    private let threads = DispatchGroup()
     /// Threads without work wait here instead of on `condition`, so that a change wakes one of them and not all.
     private let idleThreads = DispatchSemaphore(value: 0)
     private var idleCount: Int = 0
@@ -122,17 +122,11 @@ package final class SourcePrefetcher: @unchecked Sendable {
     /// Starts threads that fetch ahead. Once. Without them every slot fetches for itself.
     package func start(threadCount: Int = Limits.sourceFetchCount.lowerBound) {
         for _ in 0..<threadCount {
-            var thread = pthread_t()
-            let context = Unmanaged.passRetained(self)
-            let status = pthread_create(
-                &thread, nil,
-                { context in
-                    guard let context else { return nil }
-                    Unmanaged<SourcePrefetcher>.fromOpaque(context).takeRetainedValue().run()
-                    return nil
-                }, context.toOpaque())
-            precondition(status == 0, "no thread to fetch images")
-            threads.append(thread)
+            threads.enter()
+            OSThread.start("prefetch") { [self] in
+                run()
+                threads.leave()
+            }
         }
     }
 
@@ -147,8 +141,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         announceChange()
         condition.unlock()
         for entry in ended { entry.ticket.cancellation.cancel() }
-        for thread in threads { pthread_join(thread, nil) }
-        threads = []
+        threads.wait()
     }
 
     /// Returns the prefetcher's statistics, including waits in progress and the memory held now. Drops expired images
@@ -187,8 +180,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             // Expected before, by somebody who does not ask any more.
             if case .ready(let result, _) = known.phase {
                 condition.unlock()
-                if case .failure(let failure) = result { onEnd(failure) } else { onEnd(nil) }
-                return
+                return onEnd(result.failure)
             }
             entries[name]?.onEnd = onEnd
         }
@@ -206,7 +198,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         let entry = entries.removeValue(forKey: JobEpoch(assignment))
         if let entry, !entry.phase.isQueued { aheadCount -= 1 }
         var isKept = false
-        if !isStopped, case .ready(.success(let source), _) = entry?.phase, source.memoryByteCount > 0,
+        if !isStopped, let source = entry?.phase.source, source.memoryByteCount > 0,
             let file = SourceFile(assignment.specification)
         {
             isKept = true
@@ -230,10 +222,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
             return .failure(Self.stopped)
         }
         if let entry = entries[name], case .ready(let result, _) = entry.phase {
-            entries[name] = nil
-            aheadCount -= 1
             statistics.hits += 1
-            announceChange()
+            remove(name)
             condition.unlock()
             return result
         }
@@ -257,11 +247,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         let result = fetch(assignment, ticket)
         budget.forget(ticket)
         condition.lock()
-        if let entry = entries[name], entry.ticket === ticket {
-            entries[name] = nil
-            aheadCount -= 1
-            announceChange()
-        }
+        if let entry = entries[name], entry.ticket === ticket { remove(name) }
         defer { condition.unlock() }
         // Also what arrived in spite of the stop: everybody who asked hears the same.
         return isStopped ? .failure(Self.stopped) : result
@@ -277,9 +263,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         }
         while !isStopped, let entry = entries[name], entry.ticket === ticket {
             if case .ready(let result, _) = entry.phase {
-                entries[name] = nil
-                aheadCount -= 1
-                announceChange()
+                remove(name)
                 return result
             }
             condition.wait()
@@ -293,6 +277,13 @@ package final class SourcePrefetcher: @unchecked Sendable {
         waitingSince &-= start
         statistics.waitedNanoseconds += Int64(clamping: now() - start)
         condition.unlock()
+    }
+
+    /// Removes an entry that is not queued. Under the lock.
+    private func remove(_ name: JobEpoch) {
+        entries[name] = nil
+        aheadCount -= 1
+        announceChange()
     }
 
     /// Under the lock.
@@ -314,9 +305,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
                 entries[name]?.onEnd = nil
                 switch (current.phase, result) {
                 // An attempt of its own when the slot comes: what is not reachable now may be so then.
-                case (.fetching(isAwaited: false), .failure):
-                    entries[name] = nil
-                    aheadCount -= 1
+                case (.fetching(isAwaited: false), .failure): remove(name)
                 case (.fetching(let isAwaited), _): entries[name]?.phase = .ready(result, isAwaited: isAwaited)
                 case (.queued, _), (.ready, _): break
                 }
@@ -324,7 +313,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             announceChange()
             condition.unlock()
             budget.wake()
-            if let onEnd { if case .failure(let failure) = result { onEnd(failure) } else { onEnd(nil) } }
+            onEnd?(result.failure)
         }
     }
 
@@ -435,10 +424,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     /// arrived and that nobody waits for back into the queue, the youngest first.
     private func makeRoom(_ byteCount: Int, isAwaited: Bool) {
         condition.lock()
-        let freed = kept.remove(byteCount: byteCount) { source in
-            entries.values.contains { entry in
-                if case .ready(.success(let held), _) = entry.phase { held === source } else { false }
-            }
+        let freed = kept.remove(byteCount: byteCount) { source in entries.values.contains { $0.phase.source === source }
         }
         condition.unlock()
         guard isAwaited, freed < byteCount else { return }
@@ -461,10 +447,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             guard case .ready(.success(let source), isAwaited: false) = entry.phase, source.memoryByteCount > 0
             else { continue }
             // Memory that parts share is free when the last of them has been put back.
-            let isShared = entries.contains { other in
-                guard other.key != name, case .ready(.success(let held), _) = other.value.phase else { return false }
-                return held === source
-            }
+            let isShared = entries.contains { $0.key != name && $0.value.phase.source === source }
             if !isShared { missing -= source.memoryByteCount }
             // `youngest` holds the file until this returns.
             entries[name]?.phase = .queued
@@ -474,4 +457,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
         }
         return names
     }
+}
+
+extension Result {
+    fileprivate var failure: Failure? { if case .failure(let failure) = self { failure } else { nil } }
 }

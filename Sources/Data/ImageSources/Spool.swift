@@ -66,7 +66,7 @@ package final class Spool: Sendable {
 
         var byteCount: Int64 { copyBytes + incomingBytes }
         var copyBytes: Int64 = 0
-        var incomingBytes: Int64 = 0
+        var incomingBytes: Int64 { incoming.values.reduce(0, +) }
 
         mutating func add(_ name: String, byteCount: Int64) {
             copies[name] = byteCount
@@ -95,7 +95,6 @@ package final class Spool: Sendable {
         directory = dataDirectory + "/" + Self.directoryName
         self.limits = limits
         if mkdir(directory, 0o700) != 0, errno != EEXIST { throw Self.systemError("make \(directory)") }
-        var found: [String: Int64] = [:]
         let names: [String] = try Self.names(in: directory)
         for name in names {
             if name.hasPrefix(Self.temporaryPrefix) {
@@ -105,13 +104,9 @@ package final class Spool: Sendable {
             guard Self.parse(name) != nil else { continue }
             var facts = stat()
             guard lstat(directory + "/" + name, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { continue }
-            found[name] = Int64(facts.st_size)
+            state.withLock { $0.add(name, byteCount: Int64(facts.st_size)) }
         }
-        let copies = found
-        state.withLock { state in
-            for (name, byteCount) in copies { state.add(name, byteCount: byteCount) }
-            state.hasHandedOver = names.contains(Self.handoverName)
-        }
+        state.withLock { $0.hasHandedOver = names.contains(Self.handoverName) }
     }
 
     /// Whether a drain has ever offered this node's own files to others.
@@ -169,10 +164,7 @@ package final class Spool: Sendable {
     /// Removes a copy; whoever has opened it keeps it until it closes. False when there was none. Blocks.
     @discardableResult
     package func remove(_ key: JobKey, _ fingerprint: SourceFingerprint?) throws(SpoolRefusal) -> Bool {
-        try remove(Self.name(key, fingerprint))
-    }
-
-    private func remove(_ name: String) throws(SpoolRefusal) -> Bool {
+        let name: String = Self.name(key, fingerprint)
         guard state.withLock({ $0.copies[name] != nil }) else { return false }
         // Somebody may have deleted it by hand: the aim is reached.
         guard unlink(directory + "/" + name) == 0 || errno == ENOENT else { throw Self.systemError("remove \(name)") }
@@ -208,7 +200,7 @@ package final class Spool: Sendable {
             switch try need(copy.key, copy.fingerprint) {
             case .pending, .unknown: continue
             case .stale where !isOlder(name, than: staleAge): continue
-            case .stale, .ended: if try remove(name) { removed += 1 }
+            case .stale, .ended: if try remove(copy.key, copy.fingerprint) { removed += 1 }
             }
         }
         return removed

@@ -93,7 +93,7 @@ package struct SpoolSender: Sendable {
     /// Where copies of a job's file are wanted, best first. Nodes that go themselves are not among them.
     package typealias Targets = @Sendable (JobKey) -> [NodeID]
 
-    private let node: NodeID
+    private var node: NodeID { resolver.node }
     private let resolver: SourceResolver
     private let peers: any SpoolPeers
     private let targets: Targets
@@ -103,7 +103,6 @@ package struct SpoolSender: Sendable {
         _ resolver: SourceResolver, peers: any SpoolPeers, targets: @escaping Targets,
         name: @escaping @Sendable (NodeID) -> String
     ) {
-        node = resolver.node
         self.resolver = resolver
         self.peers = peers
         self.targets = targets
@@ -124,16 +123,9 @@ package struct SpoolSender: Sendable {
         until deadline: DispatchTime?, cancellation: SourceCancellation, copies: Bool = true, replicas: Int = 1,
         page: () throws -> [SpoolCandidate], progress: (SpoolReport) -> Void = { _ in }
     ) throws -> SpoolReport {
-        let run = SpoolRun(copies: copies, replicas: replicas)
-        while true {
-            let candidates = try page()
-            guard !candidates.isEmpty else { break }
-            for start in stride(from: 0, to: candidates.count, by: Limits.spoolOfferCount) {
-                let chunk = candidates[start..<min(start + Limits.spoolOfferCount, candidates.count)]
-                assign(
-                    Array(chunk), run, isOver: { cancellation.isCancelled || deadline.map { .now() >= $0 } ?? false },
-                    cancellation)
-            }
+        let run = SpoolRun(copies: copies, replicas: replicas, deadline: deadline, cancellation: cancellation)
+        while case let candidates = try page(), !candidates.isEmpty {
+            for chunk in candidates.chunked(by: Limits.spoolOfferCount) { assign(chunk, run) }
             progress(run.report)
         }
         return run.report
@@ -167,19 +159,16 @@ package struct SpoolSender: Sendable {
 
     /// Offers the file of each candidate to its target nodes in turn until enough have it, and records the outcome in
     /// `run`.
-    private func assign(
-        _ candidates: [SpoolCandidate], _ run: SpoolRun, isOver: @escaping @Sendable () -> Bool,
-        _ cancellation: SourceCancellation
-    ) {
+    private func assign(_ candidates: [SpoolCandidate], _ run: SpoolRun) {
         var parcels: [Parcel] = []
         for candidate in candidates {
-            guard !isOver() else {
+            guard !run.isOver else {
                 run.change { $0.leave(candidate, "the deadline passed") }
                 continue
             }
             let byteCount: Int64
             var isMissing = false
-            switch open(candidate, cancellation) {
+            switch open(candidate, run.cancellation) {
             case .success(let file): byteCount = file.facts.byteCount
             case .failure(let failure):
                 guard failure.code == .sourceUnreadable, !candidate.isSpare,
@@ -213,23 +202,18 @@ package struct SpoolSender: Sendable {
                 rest.targets = Array(parcel.targets.drop { $0 != target }.dropFirst())
                 byTarget[target, default: []].append(rest)
             }
-            parcels = byTarget.keys.sorted().flatMap { target in
-                deliver(byTarget[target] ?? [], to: target, run, isOver: isOver, cancellation)
-            }
+            parcels = byTarget.keys.sorted().flatMap { deliver(byTarget[$0] ?? [], to: $0, run) }
         }
     }
 
     /// Offers parcels to a node and sends those that it wants; returns those that have to go elsewhere.
-    private func deliver(
-        _ parcels: [Parcel], to target: NodeID, _ run: SpoolRun, isOver: @escaping @Sendable () -> Bool,
-        _ cancellation: SourceCancellation
-    ) -> [Parcel] {
-        guard !isOver() else {
+    private func deliver(_ parcels: [Parcel], to target: NodeID, _ run: SpoolRun) -> [Parcel] {
+        guard !run.isOver else {
             for parcel in parcels { run.change { $0.leave(parcel.candidate, "the deadline passed") } }
             return []
         }
         let answers: [SpoolAnswer]
-        switch peers.offerSpool(parcels.map(\.offer), to: target, cancellation: cancellation) {
+        switch peers.offerSpool(parcels.map(\.offer), to: target, cancellation: run.cancellation) {
         case .success(let given) where given.count == parcels.count: answers = given
         case .success: return refuse(parcels, "\(name(target)) returned the wrong number of responses", target, run)
         case .failure(let error):
@@ -250,7 +234,7 @@ package struct SpoolSender: Sendable {
         let sending = wanted
         let rejected = Mutex<[Int: Parcel]>([:])
         SpoolRun.concurrently(sending.count, width: Limits.spoolSendCount) { index in
-            guard let parcel = send(sending[index], to: target, run, isOver: isOver, cancellation) else { return }
+            guard let parcel = send(sending[index], to: target, run) else { return }
             rejected.withLock { $0[index] = parcel }
         }
         return elsewhere.compactMap(\.self) + rejected.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
@@ -262,29 +246,27 @@ package struct SpoolSender: Sendable {
     }
 
     /// Sends one file; returns the parcel when it has to go elsewhere.
-    private func send(
-        _ parcel: Parcel, to target: NodeID, _ run: SpoolRun, isOver: () -> Bool, _ cancellation: SourceCancellation
-    ) -> Parcel? {
-        guard !isOver() else {
-            run.change { $0.leave(parcel.candidate, "the deadline passed") }
+    private func send(_ parcel: Parcel, to target: NodeID, _ run: SpoolRun) -> Parcel? {
+        func leave(_ why: String) -> Parcel? {
+            run.change { $0.leave(parcel.candidate, why) }
             return nil
         }
+        guard !run.isOver else { return leave("the deadline passed") }
         guard run.isUsable(target) else { return parcel }
         // Opened again: hundreds of files are not held open while they wait.
         let file: OpenFile
-        switch open(parcel.candidate, cancellation) {
+        switch open(parcel.candidate, run.cancellation) {
         case .success(let opened): file = opened
         case .failure(let failure):
             run.change { $0.note(failure, opening: parcel.candidate) }
             return nil
         }
         guard file.facts.byteCount == parcel.offer.byteCount else {
-            run.change { $0.leave(parcel.candidate, "the file changed while it was offered") }
-            return nil
+            return leave("the file changed while it was offered")
         }
         let served = ServedSource(file, of: parcel.candidate.specification.source)
         let sent = RunningDigest()
-        let end = peers.writeSpool(parcel.offer, to: target, cancellation: cancellation) {
+        let end = peers.writeSpool(parcel.offer, to: target, cancellation: run.cancellation) {
             let chunk = served.next()
             if case .success(let bytes?) = chunk { bytes.withUnsafeBytes { sent.update($0) } }
             return chunk
@@ -295,15 +277,11 @@ package struct SpoolSender: Sendable {
             run.change { $0.storedBytes += parcel.offer.byteCount }
             return parcel.taken(in: run) { $0.stored += 1 }
         case .refused(let why): return parcel.refused("\(name(target)): \(why)")
-        case .failed(let failure):
-            run.change { $0.leave(parcel.candidate, failure.text) }
-            return nil
+        case .failed(let failure): return leave(failure.text)
         case .unreachable(let why):
             run.giveUp(target)
             return parcel.refused("\(name(target)) cannot be reached: \(why)")
-        case .cancelled:
-            run.change { $0.leave(parcel.candidate, "the deadline passed") }
-            return nil
+        case .cancelled: return leave("the deadline passed")
         }
     }
 
@@ -336,9 +314,15 @@ private final class SpoolRun: Sendable {
 
     let copies: Bool
     let replicas: Int
+    private let deadline: DispatchTime?
+    let cancellation: SourceCancellation
     private let state = Mutex(State())
 
-    init(copies: Bool, replicas: Int) { (self.copies, self.replicas) = (copies, replicas) }
+    init(copies: Bool, replicas: Int, deadline: DispatchTime?, cancellation: SourceCancellation) {
+        (self.copies, self.replicas, self.deadline, self.cancellation) = (copies, replicas, deadline, cancellation)
+    }
+
+    var isOver: Bool { cancellation.isCancelled || deadline.map { .now() >= $0 } ?? false }
 
     var report: SpoolReport { state.withLock { $0.report } }
 
@@ -351,17 +335,10 @@ private final class SpoolRun: Sendable {
 
     /// Runs `body` for 0 ..< count on at most `width` threads of their own, and waits for all.
     static func concurrently(_ count: Int, width: Int, _ body: @escaping @Sendable (Int) -> Void) {
-        let next = Mutex(0)
+        let next = Atomic(0)
         let ended = DispatchGroup()
         @Sendable func work() {
-            while true {
-                let index = next.withLock { next in
-                    defer { next += 1 }
-                    return next
-                }
-                guard index < count else { return }
-                body(index)
-            }
+            while case let index = next.add(1, ordering: .relaxed).oldValue, index < count { body(index) }
         }
         for _ in 0..<max(0, min(width, count) - 1) {
             ended.enter()

@@ -17,27 +17,25 @@ extension Spool {
         _ key: JobKey, _ fingerprint: SourceFingerprint?, byteCount: Int64
     ) throws(SpoolRefusal) -> SpoolWriter {
         let name = Self.name(key, fingerprint)
-        let begun: Result<String, SpoolRefusal> = state.withLock { state in
-            if state.copies[name] != nil { return .failure(SpoolRefusal(.duplicate, "it is in the spool")) }
-            if state.incoming[name] != nil { return .failure(SpoolRefusal(.duplicate, "it is being written")) }
-            if let refusal = refusal(of: byteCount, state) { return .failure(refusal) }
+        let temporary: String = try state.withLock { state throws(SpoolRefusal) in
+            if state.copies[name] != nil { throw SpoolRefusal(.duplicate, "it is in the spool") }
+            if state.incoming[name] != nil { throw SpoolRefusal(.duplicate, "it is being written") }
+            if let refusal = refusal(of: byteCount, state) { throw refusal }
             state.temporaryCount += 1
             let temporary = "\(directory)/\(Self.temporaryPrefix)\(state.temporaryCount)"
             // The room on the disk is taken under the lock: the next one sees what is left.
             let descriptor = Glibc.open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
-            guard descriptor >= 0 else { return .failure(Self.systemError("make \(temporary)")) }
+            guard descriptor >= 0 else { throw Self.systemError("make \(temporary)") }
             let isTaken = disk_space_take(descriptor, byteCount) == 0 || errno == EOPNOTSUPP
             let error = Self.systemError("take \(byteCount) bytes of disk")
             close(descriptor)
             guard isTaken else {
                 unlink(temporary)
-                return .failure(error)
+                throw error
             }
             state.incoming[name] = byteCount
-            state.incomingBytes += byteCount
-            return .success(temporary)
+            return temporary
         }
-        let temporary = try begun.get()
         do throws(Errno) {
             let file = try AtomicFile(
                 Array("\(directory)/\(name)".utf8), temporary: Array(temporary.utf8), options: .noFollow)
@@ -49,15 +47,11 @@ extension Spool {
         }
     }
 
-    fileprivate func release(_ name: String) {
-        state.withLock { state in
-            if let byteCount = state.incoming.removeValue(forKey: name) { state.incomingBytes -= byteCount }
-        }
-    }
+    fileprivate func release(_ name: String) { state.withLock { $0.incoming[name] = nil } }
 
     fileprivate func take(_ name: String, byteCount: Int64) {
         state.withLock { state in
-            if let promised = state.incoming.removeValue(forKey: name) { state.incomingBytes -= promised }
+            state.incoming[name] = nil
             state.add(name, byteCount: byteCount)
         }
     }
@@ -88,48 +82,44 @@ package final class SpoolWriter: Sendable {
 
     /// Appends bytes, blocking. After an error the copy is given up.
     package func write(_ bytes: UnsafeRawBufferPointer) throws(SpoolRefusal) {
-        let refusal: SpoolRefusal? = state.withLock { state in
-            guard let file = state.file else { return SpoolRefusal(.ioError, "the copy was aborted") }
+        try withFile(to: "write a copy") { file, state in
             guard Int64(bytes.count) <= byteCount - state.written else {
-                return SpoolRefusal(.ioError, "more than the \(byteCount) bytes that were announced")
+                throw SpoolRefusal(.ioError, "more than the \(byteCount) bytes that were announced")
             }
-            do throws(Errno) {
-                try file.descriptor.write(all: bytes)
-            } catch {
-                return Spool.systemError("write a copy", error.rawValue)
-            }
+            try file.descriptor.write(all: bytes)
             state.written += Int64(bytes.count)
             digest.update(bytes)
-            return nil
         }
-        guard let refusal else { return }
-        abandon()
-        throw refusal
     }
 
     /// Makes the copy durable and visible, blocking: after it returns, power may fail. After an error the copy is given up.
     /// Returns the digest of what was written.
     @discardableResult
     package func commit() throws(SpoolRefusal) -> SourceDigest {
-        let refusal: SpoolRefusal? = state.withLock { state in
-            guard let file = state.file else { return SpoolRefusal(.ioError, "the copy was aborted") }
+        try withFile(to: "sync a copy") { file, state in
             guard state.written == byteCount else {
-                return SpoolRefusal(.ioError, "\(state.written) of the \(byteCount) bytes that were announced")
+                throw SpoolRefusal(.ioError, "\(state.written) of the \(byteCount) bytes that were announced")
             }
-            do throws(Errno) {
-                try file.commit()
-                state.file = nil
-                // It is counted from here on: it takes its room even when the directory cannot be synced.
-                spool.take(name, byteCount: byteCount)
-                try Files.synchroniseFolder(spool.directory)
-                return nil
-            } catch {
-                return Spool.systemError("sync a copy", error.rawValue)
-            }
+            try file.commit()
+            state.file = nil
+            // It is counted from here on: it takes its room even when the directory cannot be synced.
+            spool.take(name, byteCount: byteCount)
+            try Files.synchroniseFolder(spool.directory)
         }
-        guard let refusal else { return digest.digest }
-        abandon()
-        throw refusal
+        return digest.digest
+    }
+
+    /// Runs `body`, which throws `SpoolRefusal` or `Errno`, under the lock. After an error the copy is given up.
+    private func withFile(to action: String, _ body: (AtomicFile, inout State) throws -> Void) throws(SpoolRefusal) {
+        do {
+            try state.withLock { state in
+                guard let file = state.file else { throw SpoolRefusal(.ioError, "the copy was aborted") }
+                try body(file, &state)
+            }
+        } catch {
+            abandon()
+            throw error as? SpoolRefusal ?? Spool.systemError(action, (error as? Errno ?? .ioError).rawValue)
+        }
     }
 
     /// Gives the copy up and its room back. After `commit` nothing happens.
