@@ -1,11 +1,12 @@
 // Requests to a metadata service on loopback that is as strict as the real ones.
 
-import CloudMetadata
 import ClusterModel
 import MetadataFixture
 import Synchronization
 import TestHarness
 import Testing
+
+@testable import CloudMetadata
 
 @Suite(.waits) struct MetadataServiceTests {
     private static func endpoint(_ cloud: Cloud, _ fake: FakeService) -> MetadataEndpoint {

@@ -305,3 +305,7 @@ extension [NoticeChange] {
         for _ in 0..<5 { #expect(schedule.wait(afterFailure: true) <= .seconds(60)) }
     }
 }
+
+extension MetadataResponse {
+    init(status: Int, _ text: String) { self.init(status: status, body: Array(text.utf8)) }
+}

@@ -36,6 +36,5 @@ import Testing
         try await left.abandon()
         #expect(try await s3.openUploads(location).isEmpty)
         #expect(!(try moto.aws("s3", "ls", "--recursive", "s3://out").contains("left")))
-        try await client.shutDown()
     }
 }

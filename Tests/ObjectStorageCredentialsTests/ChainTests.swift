@@ -201,7 +201,7 @@ private final class StubSource: CredentialSource {
         let optional: Credentials? = keys
         for text in [
             "\(keys)", String(reflecting: keys), String(describing: [keys]), String(describing: optional), dumped,
-            "\(CredentialCache.Decision.use(keys))",
+            "\(Result<Credentials, CredentialError>.success(keys))",
         ] {
             #expect(!text.contains("hush"), "\(text)")
             #expect(!text.contains("AKIAIOSFODNN7EXAMPLE"), "\(text)")

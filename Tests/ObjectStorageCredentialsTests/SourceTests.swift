@@ -14,18 +14,18 @@ import Testing
         let scratch = try Scratch()
         var variables = ["AWS_ACCESS_KEY_ID": "AKIA1", "AWS_SECRET_ACCESS_KEY": "s"]
         #expect(
-            try await EnvironmentCredentials(scratch.context(variables)).load()
+            try await EnvironmentCredentials(context: scratch.context(variables)).load()
                 == Credentials(accessKeyID: "AKIA1", secretAccessKey: "s"))
         variables["AWS_SESSION_TOKEN"] = "t"
-        #expect(try await EnvironmentCredentials(scratch.context(variables)).load()?.sessionToken == "t")
-        #expect(try await EnvironmentCredentials(scratch.context()).load() == nil)
+        #expect(try await EnvironmentCredentials(context: scratch.context(variables)).load()?.sessionToken == "t")
+        #expect(try await EnvironmentCredentials(context: scratch.context()).load() == nil)
     }
 
     @Test(arguments: ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
     func `half a pair is an error that names the other half`(name: String) async throws {
         let scratch = try Scratch()
         let error = await #expect(throws: CredentialError.self) {
-            try await EnvironmentCredentials(scratch.context([name: "x9x9"])).load()
+            try await EnvironmentCredentials(context: scratch.context([name: "x9x9"])).load()
         }
         #expect(error?.text.contains("set both or none") == true)
         #expect(error?.text.contains("x9x9") == false)
@@ -193,7 +193,7 @@ import Testing
         let fake = try await FakeService { _ in FakeAnswer(200, Self.answer) }
         let context = scratch.context(try environment(scratch, fake.endpoint))
         #expect(
-            try await WebIdentityCredentials(context).load()
+            try await WebIdentityCredentials(context: context).load()
                 == Credentials(
                     accessKeyID: "ASIA2", secretAccessKey: "s", sessionToken: "t/+=", expirySeconds: 1_700_053_200))
         let request = try #require(fake.requests.first)
@@ -222,7 +222,9 @@ import Testing
             FakeAnswer(403, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>")
         }
         let context = scratch.context(try environment(scratch, fake.endpoint))
-        let error = await #expect(throws: CredentialError.self) { try await WebIdentityCredentials(context).load() }
+        let error = await #expect(throws: CredentialError.self) {
+            try await WebIdentityCredentials(context: context).load()
+        }
         #expect(error?.text.contains("403 (AccessDenied)") == true)
         #expect(error?.text.contains("ey.J") == false)
     }
@@ -234,7 +236,7 @@ import Testing
         let scratch = try Scratch()
         let fake = try await FakeService { _ in FakeAnswer(200, body) }
         let context = scratch.context(try environment(scratch, fake.endpoint))
-        await #expect(throws: CredentialError.self) { try await WebIdentityCredentials(context).load() }
+        await #expect(throws: CredentialError.self) { try await WebIdentityCredentials(context: context).load() }
     }
 
     @Test func `a token without a role, and a role's token that is not there, are errors`() async throws {
@@ -244,10 +246,10 @@ import Testing
             ["AWS_WEB_IDENTITY_TOKEN_FILE": "/nonexistent", "AWS_ROLE_ARN": "r"],
         ] {
             await #expect(throws: CredentialError.self) {
-                try await WebIdentityCredentials(scratch.context(variables)).load()
+                try await WebIdentityCredentials(context: scratch.context(variables)).load()
             }
         }
-        #expect(try await WebIdentityCredentials(scratch.context(["AWS_ROLE_ARN": "r"])).load() == nil)
+        #expect(try await WebIdentityCredentials(context: scratch.context(["AWS_ROLE_ARN": "r"])).load() == nil)
     }
 }
 
@@ -267,7 +269,7 @@ import Testing
         }
         let path = try scratch.write("token", "Bearer 1\n")
         let source = ContainerCredentials(
-            scratch.context([
+            context: scratch.context([
                 "AWS_CONTAINER_CREDENTIALS_FULL_URI": fake.endpoint + "/v1/credentials?x=y",
                 "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": path,
             ]))
@@ -296,7 +298,9 @@ import Testing
     @Test func `an address that is not allowed is an error, no attempt`() async throws {
         let scratch = try Scratch()
         let context = scratch.context(["AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://192.0.2.1/x"])
-        let error = await #expect(throws: CredentialError.self) { try await ContainerCredentials(context).load() }
+        let error = await #expect(throws: CredentialError.self) {
+            try await ContainerCredentials(context: context).load()
+        }
         #expect(error?.text.contains("without encryption") == true)
     }
 
@@ -307,7 +311,7 @@ import Testing
         let scratch = try Scratch()
         let fake = try await FakeService { _ in answer }
         let context = scratch.context(["AWS_CONTAINER_CREDENTIALS_FULL_URI": fake.endpoint])
-        await #expect(throws: CredentialError.self) { try await ContainerCredentials(context).load() }
+        await #expect(throws: CredentialError.self) { try await ContainerCredentials(context: context).load() }
     }
 }
 

@@ -2,9 +2,10 @@
 // reference ("Authenticating Requests: Using the Authorization Header").
 
 import ClusterModel
-import ObjectStorage
 import TestHarness
 import Testing
+
+@testable import ObjectStorage
 
 @Suite("Signature Version 4", .computes)
 struct SignatureTests {

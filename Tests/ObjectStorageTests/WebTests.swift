@@ -110,7 +110,9 @@ struct WebTests {
     func downgrade() throws {
         let url = try #require(WebURL("https://host/a/b"))
         #expect(url.resolving("http://host/c")?.text == "http://host/c")
-        let request = WebRequest(url, name: "https://host/a/b", maximumRedirects: 5)
+        let request = WebRequest(
+            url, name: "https://host/a/b", gates: EndpointGates(limit: 1), maximumRedirects: 5, allowed: nil
+        ) { _ in [] }
         guard case .fail(let error) = request.verdict(status: 302, headers: ["Location": "http://host/c"], body: [])
         else {
             Issue.record("the redirect was followed")

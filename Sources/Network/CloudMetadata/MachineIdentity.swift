@@ -54,17 +54,13 @@ package struct MachineIdentity: Hashable, Sendable {
     package var recognition: Recognition? {
         // Azure first: its tag is its alone. The vendors' own words are compared whole, never searched in a text that
         // anybody may have written.
-        if let evidence = evidence("chassis_asset_tag", Self.azureTag) {
-            return Recognition(cloud: .azure, evidence: evidence)
-        }
-        for field in ["sys_vendor", "board_vendor", "bios_vendor"] {
-            if let evidence = evidence(field, "Amazon EC2") { return Recognition(cloud: .ec2, evidence: evidence) }
-        }
-        if let evidence = amazonXen { return Recognition(cloud: .ec2, evidence: evidence) }
-        if let evidence = evidence("product_name", "Google Compute Engine") {
-            return Recognition(cloud: .gcp, evidence: evidence)
-        }
-        return nil
+        let amazon: String? = ["sys_vendor", "board_vendor", "bios_vendor"].compactMap { evidence($0, "Amazon EC2") }
+            .first
+        let signs: [(Cloud, String?)] = [
+            (.azure, evidence("chassis_asset_tag", Self.azureTag)), (.ec2, amazon ?? amazonXen),
+            (.gcp, evidence("product_name", "Google Compute Engine")),
+        ]
+        return signs.compactMap { cloud, evidence in evidence.map { Recognition(cloud: cloud, evidence: $0) } }.first
     }
 
     /// EC2's older types (t2, m4, c4, r4, i3, …) run under Xen, whose firmware names no cloud: Amazon's builds of it have a

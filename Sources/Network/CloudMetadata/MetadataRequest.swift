@@ -1,5 +1,7 @@
 // What is asked of each cloud's metadata service, and what may come back.
 
+internal import ClusterModel
+
 /// One thing to ask.
 package enum MetadataRequest: Hashable, CaseIterable, Sendable {
     /// EC2: whether the spot instance is taken back, and when. 404: it is not.
@@ -43,17 +45,6 @@ package struct MetadataResponse: Hashable, Sendable {
     package let status: Int
     package let body: [UInt8]
 
-    package init(status: Int, body: [UInt8]) {
-        self.status = status
-        self.body = body
-    }
-
-    package init(status: Int, _ text: String) { self.init(status: status, body: Array(text.utf8)) }
-
     /// The body as text without white space around it.
-    package var text: String {
-        let space: (Character) -> Bool = { $0.isWhitespace }
-        let text = String(decoding: body, as: UTF8.self)
-        return String(text.drop(while: space).reversed().drop(while: space).reversed())
-    }
+    package var text: String { String(decoding: body, as: UTF8.self).trimmed }
 }

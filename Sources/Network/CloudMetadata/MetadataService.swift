@@ -1,6 +1,7 @@
 // A cloud's metadata service: what each wants to see in a request, and EC2's session token (IMDSv2).
 
 package import ClusterModel
+internal import NIOHTTP1
 import Synchronization
 
 /// The session token of IMDSv2, as a value: when it has to be fetched.
@@ -59,15 +60,15 @@ package final class MetadataService: Sendable {
     package func get(_ path: String) async throws(MetadataError) -> MetadataResponse {
         let url = metadata.endpoint + path
         switch metadata.cloud {
-        case .gcp: return try await exchange.send(.init(url, headers: [("Metadata-Flavor", "Google")]))
-        case .azure: return try await exchange.send(.init(url, headers: [("Metadata", "true")]))
+        case .gcp: return try await exchange.send(url, headers: [("Metadata-Flavor", "Google")])
+        case .azure: return try await exchange.send(url, headers: [("Metadata", "true")])
         case .ec2:
             let first = try await sessionToken()
-            let answer = try await exchange.send(.init(url, headers: [(Self.tokenHeader, first)]))
+            let answer = try await exchange.send(url, headers: [(Self.tokenHeader, first)])
             guard answer.status == 401 else { return answer }
             // It has expired, or the machine was moved: once more with a fresh one.
             token.withLock { $0.refuse(first) }
-            return try await exchange.send(.init(url, headers: [(Self.tokenHeader, try await sessionToken())]))
+            return try await exchange.send(url, headers: [(Self.tokenHeader, try await sessionToken())])
         }
     }
 
@@ -76,8 +77,7 @@ package final class MetadataService: Sendable {
         if let held = token.withLock({ $0.current(at: asked) }) { return held }
         let url = metadata.endpoint + "/latest/api/token"
         let seconds = Int(SessionToken.lifetime.inSeconds)
-        let answer = try await exchange.send(
-            .init(method: "PUT", url, headers: [(Self.lifetimeHeader, "\(seconds)")]))
+        let answer = try await exchange.send(url, method: .PUT, headers: [(Self.lifetimeHeader, "\(seconds)")])
         guard answer.status == 200 else {
             throw MetadataError(
                 "\(url) answered \(answer.status) instead of a token"

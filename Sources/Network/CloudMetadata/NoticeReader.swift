@@ -86,7 +86,10 @@ package struct NoticeReader: Sendable {
             }
         }
         var changes: [NoticeChange] = []
-        note(found.error, into: &changes)
+        if (found.error == nil) != isAnswered {
+            isAnswered.toggle()
+            changes.append(found.error.map { .unanswered($0.text) } ?? .answeredAgain)
+        }
         if let next = found.end, end.map({ next.deadline + Self.earlier < $0.deadline }) ?? true {
             end = next
             changes.append(.ends(next))
@@ -113,12 +116,6 @@ package struct NoticeReader: Sendable {
         }
     }
 
-    private mutating func note(_ error: MetadataError?, into changes: inout [NoticeChange]) {
-        guard (error == nil) != isAnswered else { return }
-        isAnswered = error == nil
-        changes.append(error.map { .unanswered($0.text) } ?? .answeredAgain)
-    }
-
     // MARK: Answers
 
     private mutating func read(
@@ -135,14 +132,14 @@ package struct NoticeReader: Sendable {
         case .lifecycleState:
             // The second of an instance that a group keeps in a warm pool.
             if answer.text == "Terminated" || answer.text == "Warmed:Terminated" {
-                found.add(notice("EC2 Auto Scaling terminates this instance", lead: Lead.lifecycle, at: now))
+                found.add(notice("EC2 Auto Scaling terminates this instance", lead: Lead.lifecycle, now))
             }
         case .preempted:
-            if answer.text == "TRUE" { found.add(notice("GCP preemption", lead: Lead.preempted, at: now)) }
+            if answer.text == "TRUE" { found.add(notice("GCP preemption", lead: Lead.preempted, now)) }
         case .maintenanceEvent:
             // A migration is a pause of a second or so.
             if answer.text == "TERMINATE_ON_HOST_MAINTENANCE" {
-                found.add(notice("GCP host maintenance", lead: Lead.maintenance, at: now))
+                found.add(notice("GCP host maintenance", lead: Lead.maintenance, now))
             }
         case .ownName:
             let name = answer.text
@@ -226,8 +223,8 @@ package struct NoticeReader: Sendable {
             // Empty once it has begun.
             let time = (event.notBefore ?? "").isEmpty ? nil : WallTime(event.notBefore ?? "")
             switch event.type {
-            case "Preempt": found.add(azure("Azure preemption", at: time, lead: Lead.azurePreempt, now))
-            case "Terminate": found.add(azure("Azure termination", at: time, lead: Lead.azureTerminate, now))
+            case "Preempt": found.add(notice("Azure preemption", at: time, lead: Lead.azurePreempt, now))
+            case "Terminate": found.add(notice("Azure termination", at: time, lead: Lead.azureTerminate, now))
             case "Reboot", "Redeploy":
                 // The machine comes back; when it goes down the system sends SIGTERM.
                 let when = time.map { " at \($0.clock)" } ?? ""
@@ -238,28 +235,21 @@ package struct NoticeReader: Sendable {
         }
     }
 
-    private func azure(_ what: String, at time: WallTime?, lead: Int64, _ now: ReadingTime) -> InterruptionNotice {
-        time.map { notice(what, at: $0, lead: lead, now) } ?? notice(what, lead: lead, at: now)
-    }
-
     // MARK: Deadlines
 
-    /// A notice with the time of the end.
-    private func notice(_ what: String, at time: WallTime, lead: Int64, _ now: ReadingTime) -> InterruptionNotice {
-        let (left, overflow) = time.seconds.subtractingReportingOverflow(now.wall.seconds)
-        let reason = what + " at \(time.clock)"
-        // A machine that reads this is not gone yet: its clock is wrong.
-        guard !overflow, (1...Self.longestLead).contains(left) else {
-            return InterruptionNotice(reason: reason, deadline: appearance(lead, now) + .seconds(lead))
+    /// - Parameter time: that of the end; nil if the notice gives none.
+    private func notice(_ what: String, at time: WallTime? = nil, lead: Int64, _ now: ReadingTime) -> InterruptionNotice
+    {
+        let usual: Instant = appearance(lead, now) + .seconds(lead)
+        guard let time else {
+            let at = WallTime(seconds: now.wall.seconds + Int64(max(0, (usual - now.instant).inSeconds)))
+            return InterruptionNotice(reason: what + " at \(at.clock)", deadline: usual)
         }
-        return InterruptionNotice(reason: reason, deadline: now.instant + .seconds(left))
-    }
-
-    /// A notice that gives no time.
-    private func notice(_ what: String, lead: Int64, at now: ReadingTime) -> InterruptionNotice {
-        let deadline = appearance(lead, now) + .seconds(lead)
-        let at = WallTime(seconds: now.wall.seconds + Int64(max(0, (deadline - now.instant).inSeconds)))
-        return InterruptionNotice(reason: what + " at \(at.clock)", deadline: deadline)
+        let (left, overflow) = time.seconds.subtractingReportingOverflow(now.wall.seconds)
+        // A machine that reads this is not gone yet: its clock is wrong.
+        let isCredible: Bool = !overflow && (1...Self.longestLead).contains(left)
+        return InterruptionNotice(
+            reason: what + " at \(time.clock)", deadline: isCredible ? now.instant + .seconds(left) : usual)
     }
 
     /// When a notice that was just seen may have come: since the last poll, unless that is long ago.

@@ -112,16 +112,15 @@ package final class SourceAccess: Sendable {
         let client: StoreClient = s3.client
         var policy: RetryPolicy = client.options.retry
         policy.attemptCount = 1
-        var run = RetryRun(policy)
         do throws(StoreError) {
-            let (origin, gates): (any RequestOrigin, EndpointGates) =
+            let origin: any RequestOrigin =
                 if let location = S3Location(witness.source) {
-                    (S3Request(s3, location, query: [], name: location.source.text), client.storeGates)
+                    S3Request(s3, location)
                 } else {
-                    (try client.request(for: witness.source, isConfined: witness.isConfined), client.webGates)
+                    try client.request(for: witness.source, isConfined: witness.isConfined)
                 }
-            let offset: Int64 = max(0, (witness.byteCount ?? 0) - 1)
-            let opened = try await client.open(origin, gates: gates, from: offset, validator: nil, &run)
+            var run = RetryRun(origin, policy)
+            let opened = try await client.open(&run, from: max(0, (witness.byteCount ?? 0) - 1))
             // Asking for two reads to the end of the answer, which keeps the connection.
             _ = await StoreClient.beginning(of: opened.response.body, limit: 2)
             return .success(isHTML: opened.response.headers.isHTML)

@@ -11,11 +11,6 @@ import Synchronization
 
 /// What is held, as a value: when to load, and what to use when loading fails.
 package struct CredentialCache: Sendable {
-    package enum Decision: Hashable, Sendable {
-        case use(Credentials)
-        case load
-    }
-
     /// How many seconds before their expiry credentials are reloaded.
     package static let ahead: Int64 = 300
     /// After a failed refresh the held ones are used so long before the next try.
@@ -24,20 +19,20 @@ package struct CredentialCache: Sendable {
     package static let reserve: Int64 = 10
 
     private var held: Credentials?
-    private var nextTry: Int64?
+    private var nextTry: Int64 = .min
     /// What a service refused last, and when.
     private var refused: (credentials: Credentials, at: Int64)?
     private var isRefused = false
 
     package init() {}
 
+    /// The credentials to use; nil when they have to be loaded.
+    ///
     /// - Parameter now: seconds since 1970.
-    package func decision(at now: Int64) -> Decision {
-        guard let held, !isRefused else { return .load }
-        guard let expiry = held.expirySeconds else { return .use(held) }
-        if expiry - now > Self.ahead { return .use(held) }
-        if isValid(held, at: now), let nextTry, now < nextTry { return .use(held) }
-        return .load
+    package func current(at now: Int64) -> Credentials? {
+        guard let held, !isRefused else { return nil }
+        guard let expiry = held.expirySeconds, expiry - now <= Self.ahead else { return held }
+        return isValid(held, at: now) && now < nextTry ? held : nil
     }
 
     package mutating func take(_ credentials: Credentials, at now: Int64) {
@@ -86,8 +81,9 @@ package final class CredentialChain: CredentialProvider {
     package convenience init(_ context: CredentialContext) {
         self.init(
             sources: [
-                EnvironmentCredentials(context), WebIdentityCredentials(context), ProfileCredentials(context),
-                ContainerCredentials(context), InstanceCredentials(context),
+                EnvironmentCredentials(context: context), WebIdentityCredentials(context: context),
+                ProfileCredentials(context),
+                ContainerCredentials(context: context), InstanceCredentials(context),
             ], now: context.now)
     }
 
@@ -104,16 +100,11 @@ package final class CredentialChain: CredentialProvider {
     package func credentials() async throws(CredentialError) -> Credentials? {
         let (held, flight) = state.withLock {
             state -> (Credentials?, Task<Result<Credentials, CredentialError>, Never>?) in
-            if case .use(let credentials) = state.cache.decision(at: now()) { return (credentials, nil) }
-            if let flight = state.flight { return (nil, flight) }
-            let source = state.source
-            let flight = Task { await self.load(from: source) }
-            state.flight = flight
-            return (nil, flight)
+            if let credentials = state.cache.current(at: now()) { return (credentials, nil) }
+            state.flight = state.flight ?? Task { [source = state.source] in await self.load(from: source) }
+            return (nil, state.flight)
         }
-        if let held { return held }
-        guard let flight else { return nil }
-        return try await flight.value.get()
+        return if let held { held } else { try await flight?.value.get() }
     }
 
     package func refuse(_ credentials: Credentials) {

@@ -36,6 +36,8 @@ package struct CredentialContext: Sendable {
         environment[name].flatMap { $0.isEmpty ? nil : $0 }
     }
 
+    var namedProfile: String? { variable("AWS_PROFILE") ?? variable("AWS_DEFAULT_PROFILE") }
+
     /// A file's text; nil when it is not there.
     ///
     /// Throws when it cannot be read, is too large or is no text.
@@ -110,14 +112,12 @@ struct CredentialDocument: Decodable {
 }
 
 /// AWS_ACCESS_KEY_ID and its companions.
-package struct EnvironmentCredentials: CredentialSource {
-    private let context: CredentialContext
+struct EnvironmentCredentials: CredentialSource {
+    let context: CredentialContext
 
-    package init(_ context: CredentialContext) { self.context = context }
+    let name = "environment (AWS_ACCESS_KEY_ID)"
 
-    package let name = "environment (AWS_ACCESS_KEY_ID)"
-
-    package func load() async throws(CredentialError) -> Credentials? {
+    func load() async throws(CredentialError) -> Credentials? {
         let id = context.variable("AWS_ACCESS_KEY_ID")
         let secret = context.variable("AWS_SECRET_ACCESS_KEY")
         switch (id, secret) {

@@ -15,8 +15,7 @@ enum CredentialProcess {
         _ command: String, _ context: CredentialContext, profile: String, timeout: Duration = timeout
     ) async throws(CredentialError) -> Credentials {
         let source = "credential_process of profile \(profile)"
-        let environment = context.environment
-        let bytes = try await output(of: command, environment, source, timeout)
+        let bytes = try await output(of: command, context.environment, source, timeout)
         let credentials = try CredentialDocument.credentials(bytes, from: source)
         if (try? JSONDecoder().decode(CredentialDocument.self, from: Data(bytes)))?.version != 1 {
             throw CredentialError("\(source): the answer lacks \"Version\": 1")
@@ -69,5 +68,4 @@ enum CredentialProcess {
             }
         }
     }
-
 }

@@ -3,22 +3,19 @@
 internal import CloudMetadata
 internal import ClusterModel
 import FoundationEssentials
-internal import Glibc
 
 /// The task role of ECS, the pod identity of EKS.
-package struct ContainerCredentials: CredentialSource {
-    private let context: CredentialContext
+struct ContainerCredentials: CredentialSource {
+    let context: CredentialContext
 
     private static let relativeHost = "http://169.254.170.2"
     /// Where plain HTTP may go: the machine itself, and the addresses of ECS and EKS.
     private static let allowedHosts: Set<String> = ["169.254.170.2", "169.254.170.23", "fd00:ec2::23", "localhost"]
     private static let tokenByteCount = 16_384
 
-    package init(_ context: CredentialContext) { self.context = context }
+    let name = "container (AWS_CONTAINER_CREDENTIALS_…)"
 
-    package let name = "container (AWS_CONTAINER_CREDENTIALS_…)"
-
-    package func load() async throws(CredentialError) -> Credentials? {
+    func load() async throws(CredentialError) -> Credentials? {
         let url: String
         if let relative = context.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") {
             guard relative.hasPrefix("/"), Self.isPlain(relative) else {
@@ -40,7 +37,7 @@ package struct ContainerCredentials: CredentialSource {
         let answer: MetadataResponse
         do throws(MetadataError) {
             let exchange = SmallExchange { $0.trustAuthorities() }
-            answer = try await exchange.send(.init(url, headers: headers))
+            answer = try await exchange.send(url, headers: headers)
         } catch {
             throw CredentialError("container: \(error.text)")
         }
@@ -73,7 +70,7 @@ package struct ContainerCredentials: CredentialSource {
 
     private static func isPlain(_ text: String) -> Bool { text.utf8.allSatisfy { (0x21...0x7E).contains($0) } }
 
-    package static func isAllowed(_ url: String) -> Bool {
+    static func isAllowed(_ url: String) -> Bool {
         guard isPlain(url), let parts = URLComponents(string: url), var host = parts.host, parts.user == nil else {
             return false
         }
@@ -81,11 +78,8 @@ package struct ContainerCredentials: CredentialSource {
         guard parts.scheme == "http" else { return false }
         if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
         if allowedHosts.contains(host) { return true }
-        var address = in_addr()
-        if inet_pton(AF_INET, host, &address) == 1 { return UInt32(bigEndian: address.s_addr) >> 24 == 127 }
-        var long = in6_addr()
-        guard inet_pton(AF_INET6, host, &long) == 1 else { return false }
-        return withUnsafeBytes(of: long) { $0.dropLast().allSatisfy { $0 == 0 } && $0.last == 1 }
+        guard let address = StoreURL.addressBytes(host) else { return false }
+        return address.count == 4 ? address[0] == 127 : address.dropLast().allSatisfy { $0 == 0 } && address.last == 1
     }
 }
 

@@ -9,7 +9,7 @@ import Synchronization
 package final class OwnRegion: Sendable {
     private struct State {
         var found: String?
-        var nextTry: Int64?
+        var nextTry: Int64 = .min
     }
 
     private let state = Mutex(State())
@@ -26,9 +26,7 @@ package final class OwnRegion: Sendable {
 
     /// The region of the instance; nil while its metadata service does not tell.
     func name() async -> String? {
-        let (found, mayAsk) = state.withLock { state in
-            (state.found, state.nextTry.map { $0 <= context.now() } ?? true)
-        }
+        let (found, mayAsk) = state.withLock { ($0.found, $0.nextTry <= context.now()) }
         guard found == nil, mayAsk else { return found }
         // Without it requests begin elsewhere, as on any other machine.
         let asked = try? await RegionSearch.region(context)?.name

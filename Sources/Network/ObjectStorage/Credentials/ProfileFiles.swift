@@ -82,16 +82,11 @@ package struct ProfileFiles: Sendable {
 /// What a profile says: keys, a program, or a role with a token.
 package struct ProfileCredentials: CredentialSource {
     private let context: CredentialContext
-    private let profile: String
+    private var profile: String { context.namedProfile ?? "default" }
     /// Whether somebody named the profile: then it must be there.
-    private let isNamed: Bool
+    private var isNamed: Bool { context.namedProfile != nil }
 
-    package init(_ context: CredentialContext) {
-        self.context = context
-        let named = context.variable("AWS_PROFILE") ?? context.variable("AWS_DEFAULT_PROFILE")
-        profile = named ?? "default"
-        isNamed = named != nil
-    }
+    package init(_ context: CredentialContext) { self.context = context }
 
     package var name: String { "profile \(profile)" }
 

@@ -41,20 +41,15 @@ package enum RegionSearch {
         for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] {
             if let region = context.variable(name) { return try checked(region, name) }
         }
-        let profile = context.variable("AWS_PROFILE") ?? context.variable("AWS_DEFAULT_PROFILE") ?? "default"
+        let profile = context.namedProfile ?? "default"
         if let region = try ProfileFiles(context).setting("region", of: profile) {
             return try checked(region, "profile \(profile)")
         }
         return nil
     }
 
-    /// It becomes part of a host's name.
     private static func checked(_ region: String, _ source: String) throws(CredentialError) -> FoundRegion {
-        let isName = region.utf8.allSatisfy { byte in
-            (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-                || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "-")
-        }
-        guard isName, (1...40).contains(region.utf8.count) else {
+        guard AmazonRegion.isName(region, byteLimit: 40) else {
             throw CredentialError("\(source): \"\(MetadataLimits.shown(region))\" is not a region")
         }
         return FoundRegion(name: region, source: source)

@@ -2,6 +2,7 @@
 
 internal import CloudMetadata
 internal import ClusterModel
+internal import NIOHTTP1
 
 /// Exchanges web identity tokens.
 struct SecurityTokenService: Sendable {
@@ -41,12 +42,11 @@ struct SecurityTokenService: Sendable {
         let answer: MetadataResponse
         do throws(MetadataError) {
             let proxies = ProxySettings(environment: context.environment)
-            let proxy = StoreURL(endpoint).flatMap { $0.scheme == .https ? proxies.server(for: $0)?.small : nil }
+            let proxy = StoreURL(endpoint).flatMap { $0.scheme == .https ? proxies.server(for: $0)?.tunnel : nil }
             let exchange = SmallExchange(timeout: Self.timeout, proxy: proxy) { $0.trustAuthorities() }
             answer = try await exchange.send(
-                .init(
-                    method: "POST", endpoint + "/",
-                    headers: [("Content-Type", "application/x-www-form-urlencoded")], body: Array(body.utf8)))
+                endpoint + "/", method: .POST, headers: [("Content-Type", "application/x-www-form-urlencoded")],
+                body: Array(body.utf8))
         } catch {
             throw CredentialError("\(source): \(error.text)")
         }
@@ -76,14 +76,12 @@ struct SecurityTokenService: Sendable {
 }
 
 /// AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, as EKS and others set them.
-package struct WebIdentityCredentials: CredentialSource {
-    private let context: CredentialContext
+struct WebIdentityCredentials: CredentialSource {
+    let context: CredentialContext
 
-    package init(_ context: CredentialContext) { self.context = context }
+    let name = "web identity (AWS_WEB_IDENTITY_TOKEN_FILE)"
 
-    package let name = "web identity (AWS_WEB_IDENTITY_TOKEN_FILE)"
-
-    package func load() async throws(CredentialError) -> Credentials? {
+    func load() async throws(CredentialError) -> Credentials? {
         guard let file = context.variable("AWS_WEB_IDENTITY_TOKEN_FILE") else { return nil }
         guard let role = context.variable("AWS_ROLE_ARN") else {
             throw CredentialError("AWS_WEB_IDENTITY_TOKEN_FILE is set without AWS_ROLE_ARN: set both or none")

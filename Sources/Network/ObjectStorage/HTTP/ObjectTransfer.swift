@@ -25,8 +25,7 @@ package struct ObjectMetadata: Hashable, Sendable {
 /// `@unchecked Sendable`: used by one task at a time.
 package final class ObjectTransfer: @unchecked Sendable {
     private let client: StoreClient
-    private let origin: any RequestOrigin
-    private let gates: EndpointGates
+    private var origin: any RequestOrigin { run.origin }
     private let expected: SourceFingerprint?
     private var run: RetryRun
     private var offset: Int64 = 0
@@ -40,14 +39,10 @@ package final class ObjectTransfer: @unchecked Sendable {
     private var hasEnded = false
 
     /// - Parameter expected: the object as it was submitted.
-    init(
-        _ client: StoreClient, _ origin: any RequestOrigin, gates: EndpointGates, expected: SourceFingerprint?
-    ) {
+    init(_ client: StoreClient, _ origin: any RequestOrigin, expected: SourceFingerprint?) {
         self.client = client
-        self.origin = origin
-        self.gates = gates
         self.expected = expected
-        run = RetryRun(client.options.retry)
+        run = RetryRun(origin, client.options.retry)
         validator = expected?.tag.flatMap { String(validating: $0, as: UTF8.self) }
     }
 
@@ -91,7 +86,7 @@ package final class ObjectTransfer: @unchecked Sendable {
                 }
                 guard let total, offset < total else {
                     hasEnded = true
-                    if let opened { run.succeed(gates.budget(opened.endpoint)) }
+                    if let opened { run.succeed(at: opened.endpoint) }
                     close()
                     return nil
                 }
@@ -110,7 +105,7 @@ package final class ObjectTransfer: @unchecked Sendable {
                     "\(origin.name): \(fault.reason) after \(offset) bytes, and its server does not support resuming"
                 )
             }
-            try await run.wait(after: fault, of: origin.name, at: endpoint, budget: gates.budget(endpoint))
+            try await run.wait(after: fault, at: endpoint)
             _ = try await ask()
         }
         return nil
@@ -123,8 +118,7 @@ package final class ObjectTransfer: @unchecked Sendable {
 
     /// Asks for what is missing; checks that it is of the same object.
     private func ask() async throws(StoreError) -> HTTPHeaders {
-        let opened = try await client.open(
-            origin, gates: gates, from: offset, validator: validator, &run)
+        let opened = try await client.open(&run, from: offset, validator: validator)
         let headers = opened.response.headers
         if let tag = headers.first(name: "ETag"), let validator, Self.bare(tag) != Self.bare(validator) {
             throw changed("its ETag is \(StoreText.plain(tag.utf8)), not \(StoreText.plain(validator.utf8))")

@@ -4,10 +4,8 @@
 // The machine itself is always asked directly, and so is every metadata service, which goes through none of this.
 
 import AsyncHTTPClient
-internal import CloudMetadata
 internal import ClusterModel
 import FoundationEssentials
-internal import Glibc
 
 package struct ProxySettings: Hashable, Sendable {
     /// An HTTP proxy. Neither its description nor a dump has the password.
@@ -48,11 +46,6 @@ package struct ProxySettings: Hashable, Sendable {
 
         /// The value of `Proxy-Authorization` for requests that are not.
         var authorization: String? { account.map { "Basic \(Self.encoded($0))" } }
-
-        /// The same for small requests.
-        var small: SmallExchange.Proxy {
-            SmallExchange.Proxy(host: host, port: port, credentials: account.map { Self.encoded($0) })
-        }
 
         private static func encoded(_ account: String) -> String { Data(account.utf8).base64EncodedString() }
     }
@@ -104,7 +97,8 @@ package struct ProxySettings: Hashable, Sendable {
         if exception == "*" { return true }
         if let slash = exception.firstIndex(of: "/") {
             guard let bits = Int(exception[exception.index(after: slash)...]),
-                let net = bytes(String(exception[..<slash])), let own = bytes(url.host), net.count == own.count,
+                let net = StoreURL.addressBytes(String(exception[..<slash])), let own = StoreURL.addressBytes(url.host),
+                net.count == own.count,
                 (0...net.count * 8).contains(bits)
             else { return false }
             // As one expression, this takes the type checker seven seconds.
@@ -122,13 +116,6 @@ package struct ProxySettings: Hashable, Sendable {
         if name.hasPrefix("*") { name = name.dropFirst() }
         if name.hasPrefix(".") { name = name.dropFirst() }
         return !name.isEmpty && (url.host == name || url.host.hasSuffix(".\(name)"))
-    }
-
-    /// Of a numeric address.
-    private static func bytes(_ host: String) -> [UInt8]? {
-        var bytes = [UInt8](repeating: 0, count: 16)
-        if inet_pton(AF_INET, host, &bytes) == 1 { return Array(bytes[..<4]) }
-        return inet_pton(AF_INET6, host, &bytes) == 1 ? bytes : nil
     }
 }
 

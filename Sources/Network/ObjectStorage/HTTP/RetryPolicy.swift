@@ -43,39 +43,14 @@ package struct RetryPolicy: Sendable {
     }
 }
 
-/// Tokens for retries, shared by all requests to one endpoint. A retry takes some, a success gives some back: when most
-/// requests fail there are none left, and the first failure of each is its last.
-package final class RetryBudget: Sendable {
-    package static let capacity = 500
-    private static let retryCost = 5
-    private static let timeoutCost = 10
-
-    private let remaining = Mutex<Int>(RetryBudget.capacity)
-
-    package init() {}
-
-    package var tokens: Int { remaining.withLock { $0 } }
-
-    /// Takes what a retry costs. Nil when there is not enough.
-    func take(afterTimeout isTimeout: Bool) -> Int? {
-        let cost = isTimeout ? Self.timeoutCost : Self.retryCost
-        return remaining.withLock { tokens in
-            guard tokens >= cost else { return nil }
-            tokens -= cost
-            return cost
-        }
-    }
-
-    /// A request ended well: gives back what its last retry cost, or one.
-    func succeed(returning cost: Int?) { remaining.withLock { $0 = min(Self.capacity, $0 + (cost ?? 1)) } }
-}
-
 /// The budgets and the concurrency of all endpoints.
 package final class EndpointGates: Sendable {
     private struct Gate {
         var inUse = 0
         var waiters: [(id: UInt64, continuation: CheckedContinuation<Bool, Never>)] = []
-        let budget = RetryBudget()
+        /// Tokens for retries, shared by all requests to the endpoint. A retry takes some, a success gives some back: when most
+        /// requests fail there are none left, and the first failure of each is its last.
+        var tokens: Int = EndpointGates.tokenCapacity
         /// Until then the server wants no request.
         var pauseEnd: ContinuousClock.Instant?
     }
@@ -87,6 +62,9 @@ package final class EndpointGates: Sendable {
 
     /// The maximum number of endpoints that are remembered. Beyond it, the budgets are reset.
     private static let endpointCount = 1_024
+    private static let tokenCapacity: Int = 500
+    private static let retryCost: Int = 5
+    private static let timeoutCost: Int = 10
 
     private let state = Mutex(State())
     private let limit: Int
@@ -120,20 +98,30 @@ package final class EndpointGates: Sendable {
         }
     }
 
-    package func budget(_ endpoint: String) -> RetryBudget {
+    /// Takes what a retry costs. Nil when there is not enough.
+    func takeRetry(at endpoint: String, afterTimeout isTimeout: Bool) -> Int? {
+        let cost: Int = isTimeout ? Self.timeoutCost : Self.retryCost
+        return state.withLock { state in
+            guard state.gates[endpoint, default: Gate()].tokens >= cost else { return nil }
+            state.gates[endpoint, default: Gate()].tokens -= cost
+            return cost
+        }
+    }
+
+    /// A request ended well: gives back what its last retry cost, or one.
+    func succeed(at endpoint: String, returning cost: Int?) {
         state.withLock { state in
-            if state.gates.count >= Self.endpointCount, state.gates[endpoint] == nil {
-                state.gates = state.gates.filter { $0.value.inUse > 0 || !$0.value.waiters.isEmpty }
-            }
-            let gate = state.gates[endpoint] ?? Gate()
-            state.gates[endpoint] = gate
-            return gate.budget
+            guard let tokens = state.gates[endpoint]?.tokens else { return }
+            state.gates[endpoint]?.tokens = min(Self.tokenCapacity, tokens + (cost ?? 1))
         }
     }
 
     /// Waits for one's turn; nil when the task was cancelled meanwhile. The turn ends with the last reference.
     package func enter(_ endpoint: String) async -> EndpointPermit? {
         let id = state.withLock { state in
+            if state.gates.count >= Self.endpointCount, state.gates[endpoint] == nil {
+                state.gates = state.gates.filter { $0.value.inUse > 0 || !$0.value.waiters.isEmpty }
+            }
             state.waiterCount += 1
             return state.waiterCount
         }

@@ -61,7 +61,7 @@ enum AnswerVerdict: Sendable {
     init(_ reply: StoreReply, of name: String, _ reason: String, headers: HTTPHeaders = [:]) {
         self =
             reply.isRetried
-            ? .retry(StoreFault(reason, reply: reply, atLeast: RetryAfter.wait(headers)))
+            ? .retry(StoreFault(reason: reason, atLeast: RetryAfter.wait(headers), reply: reply))
             : .fail(StoreError(reply, "\(name): \(reason)"))
     }
 }
@@ -74,6 +74,8 @@ extension HTTPHeaders {
 protocol RequestOrigin: Sendable {
     /// For messages: "s3://bucket/key".
     var name: String { get }
+    /// Whose turns and budgets it takes.
+    var gates: EndpointGates { get }
     /// - Parameters:
     ///   - offset: where the bytes that are wanted begin.
     ///   - validator: the ETag that the object must still have, nil where it is not known yet.
@@ -127,13 +129,7 @@ package final class StoreClient: Sendable {
     }
 
     /// Closes all connections. Requests under way end as failed.
-    package func shutDown() async throws {
-        try await http.shutdown()
-        try await tunnelled?.shutdown()
-    }
-
     deinit {
-        // Without effect after `shutDown`, whose error then says so.
         http.shutdown { _ in }
         tunnelled?.shutdown { _ in }
     }
@@ -195,43 +191,38 @@ package final class StoreClient: Sendable {
         return bytes
     }
 
-    /// The whole body of an answer; asked for again when it breaks off.
-    func whole(_ origin: some RequestOrigin, gates: EndpointGates, limit: Int) async throws(StoreError) -> [UInt8] {
-        try await exchange(origin, gates: gates, limit: limit).body
+    /// A whole body. Throws what broke it off, and a `StoreError` about the request `name` if it is longer than `limit`.
+    static func whole(_ body: HTTPClientResponse.Body, limit: Int, of name: String) async throws -> [UInt8] {
+        do { return Array(try await body.collect(upTo: limit).readableBytesView) } catch is NIOTooManyBytesError {
+            throw StoreError(.unavailable, "\(name): the answer has more than \(limit) bytes")
+        }
     }
 
     /// An answer with its headers; asked for again when it breaks off.
     func exchange(
-        _ origin: some RequestOrigin, gates: EndpointGates, limit: Int
+        _ origin: some RequestOrigin, limit: Int
     ) async throws(StoreError) -> (headers: HTTPHeaders, body: [UInt8]) {
-        var run = RetryRun(options.retry)
+        var run = RetryRun(origin, options.retry)
         while true {
-            let opened = try await open(origin, gates: gates, from: 0, validator: nil, &run)
+            let opened = try await open(&run)
             let fault: StoreFault?
             do {
-                var bytes: [UInt8] = []
-                for try await piece in opened.response.body {
-                    bytes += piece.readableBytesView
-                    if bytes.count > limit {
-                        throw StoreError(.unavailable, "\(origin.name): the answer has more than \(limit) bytes")
-                    }
-                }
+                let bytes: [UInt8] = try await Self.whole(opened.response.body, limit: limit, of: origin.name)
                 if let said = opened.contentLength, said != bytes.count {
                     throw TruncatedBody(received: Int64(bytes.count), said: said)
                 }
                 guard let verdict = origin.verdict(ofWhole: bytes) else {
-                    run.succeed(gates.budget(opened.endpoint))
+                    run.succeed(at: opened.endpoint)
                     return (opened.response.headers, bytes)
                 }
-                fault = try run.fault(verdict, of: origin.name)
+                fault = try run.fault(verdict)
             } catch let error as StoreError {
                 throw error
             } catch {
                 fault = StoreFault(error)
             }
             guard let fault else { continue }
-            try await run.wait(
-                after: fault, of: origin.name, at: opened.endpoint, budget: gates.budget(opened.endpoint))
+            try await run.wait(after: fault, at: opened.endpoint)
         }
     }
 
@@ -245,19 +236,16 @@ package final class StoreClient: Sendable {
     }
 
     /// Asks until there is an answer that the origin accepts, or no use in asking on.
-    func open(
-        _ origin: some RequestOrigin, gates: EndpointGates, from offset: Int64, validator: String?,
-        _ run: inout RetryRun
-    ) async throws(StoreError) -> Opened {
+    func open(_ run: inout RetryRun, from offset: Int64 = 0, validator: String? = nil) async throws(StoreError)
+        -> Opened
+    {
+        let (origin, gates): (any RequestOrigin, EndpointGates) = (run.origin, run.origin.gates)
         while true {
             let prepared = try await origin.request(from: offset, validator: validator)
-            let budget = gates.budget(prepared.endpoint)
-            guard let turn = await gates.enter(prepared.endpoint) else {
-                throw StoreError(.cancelled, "\(origin.name): cancelled")
-            }
+            guard let turn = await gates.enter(prepared.endpoint) else { throw run.cancelled }
             if let end = gates.pauseEnd(of: prepared.endpoint, at: options.retry.now()), run.isNew(pauseEnd: end) {
                 _ = consume turn
-                try await run.sitOut(until: end, of: origin.name, at: prepared.endpoint)
+                try await run.sitOut(until: end, at: prepared.endpoint)
                 continue
             }
             let fault: StoreFault?
@@ -268,8 +256,7 @@ package final class StoreClient: Sendable {
                     return Opened(response: response, endpoint: prepared.endpoint, turn: turn)
                 }
                 let body = await Self.beginning(of: response.body, limit: S3ErrorBody.byteLimit)
-                fault = try run.fault(
-                    origin.verdict(status: status, headers: response.headers, body: body), of: origin.name)
+                fault = try run.fault(origin.verdict(status: status, headers: response.headers, body: body))
             } catch let error as StoreError {
                 throw error
             } catch {
@@ -285,7 +272,7 @@ package final class StoreClient: Sendable {
             if let wait = fault.atLeast, gates.pause(prepared.endpoint, until: options.retry.now() + wait) {
                 fault.atLeast = nil
             }
-            try await run.wait(after: fault, of: origin.name, at: prepared.endpoint, budget: budget)
+            try await run.wait(after: fault, at: prepared.endpoint)
         }
     }
 }
@@ -299,23 +286,16 @@ struct TruncatedBody: Error {
 /// What went wrong with one request.
 struct StoreFault: Sendable {
     let reason: String
-    let isTimeout: Bool
+    var isTimeout: Bool = false
     var atLeast: Duration?
-    let isCancelled: Bool
-    let reply: StoreReply?
+    var isCancelled: Bool = false
+    var reply: StoreReply?
+}
 
-    init(_ reason: String, reply: StoreReply, atLeast: Duration?) {
-        self.reason = reason
-        self.reply = reply
-        self.atLeast = atLeast
-        isTimeout = false
-        isCancelled = false
-    }
-
+extension StoreFault {
     init(_ error: any Error) {
-        (atLeast, reply) = (nil, nil)
-        isCancelled = error is CancellationError || (error as? HTTPClientError) == .cancelled
         (reason, isTimeout) = Self.text(error)
+        isCancelled = error is CancellationError || (error as? HTTPClientError) == .cancelled
     }
 
     private static func text(_ error: any Error) -> (String, isTimeout: Bool) {
@@ -362,6 +342,7 @@ struct StoreFault: Sendable {
 
 /// The attempts of one request, or of one transfer.
 struct RetryRun: Sendable {
+    let origin: any RequestOrigin
     private let policy: RetryPolicy
     private var failures = 0
     private var turnCount = 0
@@ -371,32 +352,25 @@ struct RetryRun: Sendable {
 
     private static let turnLimit = 16
 
-    init(_ policy: RetryPolicy) { self.policy = policy }
+    init(_ origin: any RequestOrigin, _ policy: RetryPolicy) { (self.origin, self.policy) = (origin, policy) }
+
+    var cancelled: StoreError { StoreError(.cancelled, "\(origin.name): cancelled") }
 
     /// Something arrived: what failed before does not count any more.
     mutating func progress() { failures = 0 }
 
-    mutating func succeed(_ budget: RetryBudget) {
-        budget.succeed(returning: lastCost)
-        lastCost = nil
-    }
+    mutating func succeed(at endpoint: String) { origin.gates.succeed(at: endpoint, returning: lastCost.take()) }
 
     /// What there is to wait after; nil when something else is to be asked at once. Throws what is no use to ask again.
-    mutating func fault(_ verdict: AnswerVerdict, of name: String) throws(StoreError) -> StoreFault? {
+    mutating func fault(_ verdict: AnswerVerdict) throws(StoreError) -> StoreFault? {
         switch verdict {
         case .fail(let error): throw error
         case .elsewhere:
-            try turnAway(name)
-            return nil
+            // Sent elsewhere; not for ever.
+            turnCount += 1
+            guard turnCount > Self.turnLimit else { return nil }
+            throw StoreError(.unavailable, "\(origin.name): redirected \(Self.turnLimit) times")
         case .retry(let fault): return fault
-        }
-    }
-
-    /// Sent elsewhere; not for ever.
-    private mutating func turnAway(_ name: String) throws(StoreError) {
-        turnCount += 1
-        guard turnCount <= Self.turnLimit else {
-            throw StoreError(.unavailable, "\(name): redirected \(Self.turnLimit) times")
         }
     }
 
@@ -404,44 +378,32 @@ struct RetryRun: Sendable {
     func isNew(pauseEnd end: ContinuousClock.Instant) -> Bool { pauseEnd.map { $0 < end } ?? true }
 
     /// Waits until a server wants to be asked again, or throws when that is too far off.
-    mutating func sitOut(
-        until end: ContinuousClock.Instant, of name: String, at endpoint: String
-    ) async throws(StoreError) {
+    mutating func sitOut(until end: ContinuousClock.Instant, at endpoint: String) async throws(StoreError) {
         pauseEnd = end
         let left = end - policy.now()
         guard left <= RetryPolicy.pauseTimeout else {
             throw StoreError(
                 .unavailable,
-                "\(name): \(endpoint) is throttling requests for another \(Int(left.inSeconds.rounded(.up))) s"
+                "\(origin.name): \(endpoint) is throttling requests for another \(Int(left.inSeconds.rounded(.up))) s"
             )
         }
-        do {
-            try await policy.sleep(left)
-        } catch {
-            throw StoreError(.cancelled, "\(name): cancelled")
-        }
+        do { try await policy.sleep(left) } catch { throw cancelled }
     }
 
     /// Waits for the next attempt, or throws when there is none.
-    mutating func wait(
-        after fault: StoreFault, of name: String, at endpoint: String, budget: RetryBudget
-    ) async throws(StoreError) {
-        if fault.isCancelled || Task.isCancelled { throw StoreError(.cancelled, "\(name): cancelled") }
+    mutating func wait(after fault: StoreFault, at endpoint: String) async throws(StoreError) {
+        if fault.isCancelled || Task.isCancelled { throw cancelled }
         failures += 1
-        let why = "\(name): \(endpoint) did not return it: \(fault.reason)"
+        let why = "\(origin.name): \(endpoint) did not return it: \(fault.reason)"
         guard failures < policy.attemptCount else {
             throw StoreError(.unavailable, "\(why) (\(failures) attempts)", reply: fault.reply)
         }
-        guard let cost = budget.take(afterTimeout: fault.isTimeout) else {
+        guard let cost = origin.gates.takeRetry(at: endpoint, afterTimeout: fault.isTimeout) else {
             throw StoreError(
                 .unavailable, "\(why) (not retried immediately: too many requests to it are failing)",
                 reply: fault.reply)
         }
         lastCost = cost
-        do {
-            try await policy.sleep(policy.wait(failures: failures, atLeast: fault.atLeast))
-        } catch {
-            throw StoreError(.cancelled, "\(name): cancelled")
-        }
+        do { try await policy.sleep(policy.wait(failures: failures, atLeast: fault.atLeast)) } catch { throw cancelled }
     }
 }

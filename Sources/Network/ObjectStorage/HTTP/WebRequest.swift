@@ -13,7 +13,7 @@ extension StoreClient {
     package func file(
         _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
-        ObjectTransfer(self, try request(for: source, isConfined: isConfined), gates: webGates, expected: expected)
+        ObjectTransfer(self, try request(for: source, isConfined: isConfined), expected: expected)
     }
 
     func request(for source: SourceReference, isConfined: Bool) throws(StoreError) -> WebRequest {
@@ -23,7 +23,7 @@ extension StoreClient {
             throw StoreError(.unusable, "\(name) is not the URL of a web server (http://host/path)")
         }
         return WebRequest(
-            url, name: name, maximumRedirects: options.maximumRedirects,
+            url, name: name, gates: webGates, maximumRedirects: options.maximumRedirects,
             allowed: isConfined ? options.callerRedirects : nil
         ) { [credentials = options.credentials] server in
             let listed: [HostCredentials.Header] = credentials.headers(for: server)
@@ -63,6 +63,7 @@ final class WebRequest: RequestOrigin {
     private static let sizeRefusals: Set<UInt> = [400, 403, 404, 413, 501]
 
     let name: String
+    let gates: EndpointGates
     private let state: Mutex<State>
     private let maximumRedirects: Int
     /// Nil follows redirects to any host.
@@ -71,12 +72,13 @@ final class WebRequest: RequestOrigin {
     private let credentials: @Sendable (StoreURL) -> [HostCredentials.Header]
 
     init(
-        _ url: WebURL, name: String, maximumRedirects: Int, allowed: LocationAllowlist? = nil,
-        credentials: @escaping @Sendable (StoreURL) -> [HostCredentials.Header] = { _ in [] }
+        _ url: WebURL, name: String, gates: EndpointGates, maximumRedirects: Int, allowed: LocationAllowlist?,
+        credentials: @escaping @Sendable (StoreURL) -> [HostCredentials.Header]
     ) {
         self.credentials = credentials
         self.allowed = allowed
         self.name = name
+        self.gates = gates
         self.maximumRedirects = maximumRedirects
         state = Mutex(State(url: url))
     }

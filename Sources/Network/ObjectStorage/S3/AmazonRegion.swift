@@ -11,6 +11,12 @@ package enum AmazonRegion {
     /// Of hosts that are reached by IPv6 as well.
     private static let dualStackDomains = ["api.aws", "api.amazonwebservices.com.cn", "api.amazonwebservices.eu"]
 
+    /// Whether a text can be a region, which becomes part of a host's name.
+    static func isName(_ text: String, byteLimit: Int) -> Bool {
+        (1...byteLimit).contains(text.utf8.count)
+            && text.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789-".utf8.contains)
+    }
+
     /// What the names of a region's services end with: "amazonaws.com".
     package static func domain(of region: String) -> String {
         domains.first { region.hasPrefix($0.prefix) }?.domain ?? "amazonaws.com"

@@ -29,34 +29,24 @@ package struct ListedPage: Hashable, Sendable {
 
     /// Reads an answer. Throws unless it is a whole listing that says whether more follows.
     package init(xml: [UInt8]) throws(XMLReader.Malformed) {
-        var reader = XMLReader(xml)
-        var path: [String] = []
-        var text: [UInt8] = []
         var fields: [String: [UInt8]] = [:]
         var isTruncated: Bool?
         var isEncoded = false
         var found: [[String: [UInt8]]] = []
-        while let event = try reader.next() {
-            switch event {
-            case .start(let name):
-                path.append(name)
-                text = []
-                if path == ["ListBucketResult", "Contents"] { fields = [:] }
-            case .text(let piece): text += piece
-            case .end(let name):
-                switch path {
-                case ["ListBucketResult", "IsTruncated"]:
-                    isTruncated = Bool(String(decoding: text, as: UTF8.self).lowercased())
-                case ["ListBucketResult", "NextContinuationToken"]:
-                    continuationToken = String(decoding: text, as: UTF8.self)
-                case ["ListBucketResult", "EncodingType"]: isEncoded = text == Array("url".utf8)
-                case ["ListBucketResult", "Contents"]: found.append(fields)
-                case ["ListBucketResult", "Contents", name]: fields[name] = text
-                default: break
-                }
-                text = []
-                path.removeLast()
-                if path.isEmpty, name != "ListBucketResult" { throw XMLReader.Malformed(text: "<\(name)>, no listing") }
+        try XMLReader.elements(in: xml) { path, text throws(XMLReader.Malformed) in
+            let name: String = path[path.count - 1]
+            switch path {
+            case ["ListBucketResult", "IsTruncated"]:
+                isTruncated = Bool(String(decoding: text, as: UTF8.self).lowercased())
+            case ["ListBucketResult", "NextContinuationToken"]:
+                continuationToken = String(decoding: text, as: UTF8.self)
+            case ["ListBucketResult", "EncodingType"]: isEncoded = text == Array("url".utf8)
+            case ["ListBucketResult", "Contents", name]: fields[name] = text
+            case ["ListBucketResult", "Contents"]:
+                found.append(fields)
+                fields = [:]
+            case [name] where name != "ListBucketResult": throw XMLReader.Malformed(text: "<\(name)>, no listing")
+            default: break
             }
         }
         guard let isTruncated else { throw XMLReader.Malformed(text: "it does not say whether it is truncated") }
@@ -102,37 +92,46 @@ package struct S3ErrorBody: Hashable, Sendable {
         }
     }
 
-    package init(code: String = "", message: String = "", region: String? = nil) {
-        self.code = code
-        self.message = message
-        self.region = region
-    }
-
     /// What can be read of it; an answer of something else gives an empty one.
     package init(xml: [UInt8]) {
+        try? XMLReader.elements(in: xml) { path, text in
+            // Queues put it into an envelope of its own.
+            switch path.suffix(2) {
+            case ["Error", "Code"], ["BatchResultErrorEntry", "Code"]: code = StoreText.plain(text)
+            case ["Error", "Message"], ["BatchResultErrorEntry", "Message"]:
+                message = StoreText.plain(text, limit: Self.messageByteLimit)
+            case ["Error", "Region"]: region = StoreText.plain(text)
+            default: break
+            }
+        }
+    }
+}
+
+extension XMLReader {
+    /// Calls `body` at the end of each element, with the names that lead to it and the text before its end tag.
+    static func elements(in xml: [UInt8], _ body: ([String], [UInt8]) throws(Malformed) -> Void) throws(Malformed) {
         var reader = XMLReader(xml)
         var path: [String] = []
         var text: [UInt8] = []
-        while case .some(.some(let event)) = try? reader.next() {
+        while let event = try reader.next() {
             switch event {
             case .start(let name):
                 path.append(name)
                 text = []
             case .text(let piece): text += piece
             case .end:
-                let value = StoreText.plain(text)
-                // Queues put it into an envelope of its own.
-                switch path.suffix(2) {
-                case ["Error", "Code"], ["BatchResultErrorEntry", "Code"]: code = value
-                case ["Error", "Message"], ["BatchResultErrorEntry", "Message"]:
-                    message = StoreText.plain(text, limit: Self.messageByteLimit)
-                case ["Error", "Region"]: region = value
-                default: break
-                }
-                text = []
+                try body(path, text)
                 path.removeLast()
+                text = []
             }
         }
+    }
+
+    /// The texts of all elements of a name, in order; those before what is no XML.
+    static func texts(_ name: String, in xml: [UInt8]) -> [String] {
+        var texts: [String] = []
+        try? elements(in: xml) { if $0.last == name { texts.append(String(decoding: $1, as: UTF8.self)) } }
+        return texts
     }
 }
 

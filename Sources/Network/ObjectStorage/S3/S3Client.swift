@@ -12,11 +12,11 @@ import SystemSupport
 package final class S3Client: Sendable {
     package let addressing: S3Addressing
     let client: StoreClient
-    private let provider: any CredentialProvider
+    fileprivate let provider: any CredentialProvider
     private let ownRegion: OwnRegion?
-    private let google: GoogleStorage
+    fileprivate let google: GoogleStorage
     /// Seconds since 1970 by the wall clock.
-    private let clock: @Sendable () -> Int64
+    fileprivate let clock: @Sendable () -> Int64
     /// Regions of buckets, as the store's answers told.
     private let regions = Mutex<[String: String]>([:])
     private static let regionCount = 4_096
@@ -39,9 +39,7 @@ package final class S3Client: Sendable {
 
     /// The object, to be opened and read.
     package func object(_ location: S3Location, expected: SourceFingerprint?) -> ObjectTransfer {
-        ObjectTransfer(
-            client, S3Request(self, location, query: [], name: location.source.text), gates: client.storeGates,
-            expected: expected)
+        ObjectTransfer(client, S3Request(self, location), expected: expected)
     }
 
     /// One page of the keys that begin with a prefix, in the order of their bytes. Only the last page can be empty.
@@ -77,8 +75,8 @@ package final class S3Client: Sendable {
         }
         let bucket = prefix.with(key: [])
         let request = S3Request(
-            self, bucket, query: query.map { (name: $0.0, value: $0.1) }, name: "the listing of \(prefix.source.text)")
-        let body = try await client.whole(request, gates: client.storeGates, limit: ListedPage.byteLimit)
+            self, bucket, query: query, name: "the listing of \(prefix.source.text)")
+        let body = try await client.exchange(request, limit: ListedPage.byteLimit).body
         do throws(XMLReader.Malformed) {
             return try ListedPage(xml: body)
         } catch {
@@ -101,7 +99,7 @@ package final class S3Client: Sendable {
 
     /// Returns false when nothing new was learnt.
     fileprivate func learn(_ region: String, of bucket: String, asked: String) -> Bool {
-        guard region != asked, Self.isRegion(region) else { return false }
+        guard region != asked, AmazonRegion.isName(region, byteLimit: 63) else { return false }
         note(region, of: bucket)
         return true
     }
@@ -117,51 +115,6 @@ package final class S3Client: Sendable {
             regions[bucket] = region
         }
     }
-
-    /// It becomes part of a host's name.
-    private static func isRegion(_ text: String) -> Bool {
-        (1...63).contains(text.utf8.count)
-            && text.utf8.allSatisfy {
-                (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0)
-                    || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == UInt8(ascii: "-")
-            }
-    }
-
-    fileprivate func prepare(
-        _ location: S3Location, _ query: [(name: String, value: String)],
-        _ headers: [(name: String, value: String)], region: String, name: String, method: String, body: [UInt8]
-    ) async throws(StoreError) -> (PreparedRequest, signer: Credentials?) {
-        // AWS's credentials are never sent to Google.
-        let (addressing, provider, region) =
-            location.scheme == .gs
-            ? (google.addressing, google.credentials, google.addressing.region) : (addressing, provider, region)
-        let (base, path) = addressing.address(location, region: region)
-        var request = SignatureV4.Request(
-            method: method, path: path, query: query, headers: [(name: "Host", value: base.authority)] + headers)
-        if !body.isEmpty { request.payloadHash = HexText.text(SHA256.hash(data: body)) }
-        if method == "PUT" {
-            // Buckets with Object Lock take nothing without a checksum; every store knows this one.
-            let sum = Data(Insecure.MD5.hash(data: body)).base64EncodedString()
-            request.headers.append((name: "Content-MD5", value: sum))
-        }
-        if addressing.isRequesterPays { request.headers.append((name: "x-amz-request-payer", value: "requester")) }
-        let text = SignatureV4.canonicalQuery(query)
-        var signed = request.headers
-        let signer: Credentials?
-        do throws(CredentialError) {
-            signer = try await provider.credentials()
-            if let credentials = signer {
-                signed = SignatureV4(credentials: credentials, region: region).signedHeaders(request, seconds: clock())
-            }
-        } catch {
-            throw StoreError(.unavailable, "\(name): \(error.text)")
-        }
-        let prepared = PreparedRequest(
-            base: base, target: path + (text.isEmpty ? "" : "?\(text)"), headers: signed, method: method, body: body)
-        return (prepared, signer)
-    }
-
-    fileprivate func refuse(_ credentials: Credentials) { provider.refuse(credentials) }
 }
 
 /// One question to S3.
@@ -177,14 +130,16 @@ final class S3Request: RequestOrigin {
     /// With what it was asked last.
     private let asked: Mutex<(region: String, signer: Credentials?)>
 
+    var gates: EndpointGates { s3.client.storeGates }
+
     init(
-        _ s3: S3Client, _ location: S3Location, query: [(name: String, value: String)], name: String,
+        _ s3: S3Client, _ location: S3Location, query: [(name: String, value: String)] = [], name: String? = nil,
         method: String = "GET", body: [UInt8] = [], byteLimit: Int? = nil
     ) {
         self.s3 = s3
         self.location = location
         self.query = query
-        self.name = name
+        self.name = name ?? location.source.text
         self.method = method
         self.body = body
         self.byteLimit = byteLimit
@@ -204,15 +159,31 @@ final class S3Request: RequestOrigin {
             headers.append((name: "Content-Type", value: "application/pdf"))
         }
         let region = await s3.region(of: location.bucket)
-        var (prepared, signer) = try await s3.prepare(
-            location, query, headers, region: region, name: name, method: method, body: body)
+        // AWS's credentials are never sent to Google.
+        let (addressing, provider, signedRegion) =
+            location.scheme == .gs
+            ? (s3.google.addressing, s3.google.credentials, s3.google.addressing.region)
+            : (s3.addressing, s3.provider, region)
+        let (base, path) = addressing.address(location, region: signedRegion)
+        var request = SignatureV4.Request(
+            method: method, path: path, query: query, headers: [(name: "Host", value: base.authority)] + headers)
+        if !body.isEmpty { request.payloadHash = HexText.text(SHA256.hash(data: body)) }
+        if method == "PUT" {
+            // Buckets with Object Lock take nothing without a checksum; every store knows this one.
+            let sum = Data(Insecure.MD5.hash(data: body)).base64EncodedString()
+            request.headers.append((name: "Content-MD5", value: sum))
+        }
+        if addressing.isRequesterPays { request.headers.append((name: "x-amz-request-payer", value: "requester")) }
+        var (signed, signer) = try await provider.sign(
+            request, region: signedRegion, service: "s3", clock: s3.clock, name: name)
         // Google would otherwise decompress an object that is stored with gzip, and its size would not be the listed one. Its
         // front end changes the header, so it must not be signed.
         if location.scheme == .gs, method == "GET", query.isEmpty {
-            prepared.headers.append((name: "Accept-Encoding", value: "gzip"))
+            signed.append((name: "Accept-Encoding", value: "gzip"))
         }
         asked.withLock { $0 = (region, signer) }
-        return prepared
+        let target: String = query.isEmpty ? path : "\(path)?\(SignatureV4.canonicalQuery(query))"
+        return PreparedRequest(base: base, target: target, headers: signed, method: method, body: body)
     }
 
     func canResume(validator: String?, headers: HTTPHeaders) -> Bool { validator != nil }
@@ -252,7 +223,7 @@ final class S3Request: RequestOrigin {
         {
             return .elsewhere
         }
-        if error.refusesCredentials, let signer = asked.withLock({ $0.signer }) { s3.refuse(signer) }
+        if error.refusesCredentials, let signer = asked.withLock({ $0.signer }) { s3.provider.refuse(signer) }
         let reply = StoreReply(operation, status: status, code: error.code)
         let said: String = error.code.isEmpty ? "status \(status)" : error.code
         guard reply.objectFault(control: .passed) != .changed else {

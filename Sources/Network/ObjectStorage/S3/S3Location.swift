@@ -35,15 +35,7 @@ package struct S3Location: Hashable, Sendable {
 
     /// Names of old buckets and of other stores are wider than today's rules; what would change the address is out.
     private static func isBucketName(_ name: some Collection<UInt8>) -> Bool {
-        (3...255).contains(name.count)
-            && name.allSatisfy {
-                switch $0 {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"):
-                    true
-                default: false
-                }
-            }
+        (3...255).contains(name.count) && name.allSatisfy { isalnum(CInt($0)) != 0 || "-._".utf8.contains($0) }
     }
 
     package var source: SourceReference {
@@ -85,15 +77,9 @@ package struct S3Addressing: Hashable, Sendable {
 
     /// A name with dots has no certificate; one with capitals or underscores is no name of a host.
     private static func fitsHost(_ bucket: String, _ base: StoreURL) -> Bool {
-        bucket.utf8.count <= 63
-            && bucket.utf8.allSatisfy {
-                switch $0 {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"):
-                    true
-                case UInt8(ascii: "."): base.scheme == .http
-                default: false
-                }
-            }
+        let signs: String = base.scheme == .http ? "-." : "-"
+        return bucket.utf8.count <= 63
+            && bucket.utf8.allSatisfy { islower(CInt($0)) != 0 || isdigit(CInt($0)) != 0 || signs.utf8.contains($0) }
     }
 }
 
@@ -124,14 +110,9 @@ package struct StoreURL: Hashable, Sendable {
     package var port: UInt16?
     /// Encoded, without a slash at its end; perhaps empty.
     package var path: String
+}
 
-    package init(scheme: Scheme, host: String, port: UInt16?, path: String) {
-        self.scheme = scheme
-        self.host = host
-        self.port = port
-        self.path = path
-    }
-
+extension StoreURL {
     /// "https://HOST[:PORT][/PATH]" without user, query and fragment; nil for anything else.
     package init?(_ text: String) {
         guard text.utf8.count <= Limits.sourceByteCount,
@@ -168,9 +149,13 @@ package struct StoreURL: Hashable, Sendable {
     }
 
     /// Whether the host is a number rather than a name.
-    var isAddress: Bool {
+    var isAddress: Bool { Self.addressBytes(host) != nil }
+
+    /// The 4 or 16 bytes of a numeric address.
+    static func addressBytes(_ host: String) -> [UInt8]? {
         var bytes = [UInt8](repeating: 0, count: 16)
-        return inet_pton(AF_INET, host, &bytes) == 1 || inet_pton(AF_INET6, host, &bytes) == 1
+        if inet_pton(AF_INET, host, &bytes) == 1 { return Array(bytes[..<4]) }
+        return inet_pton(AF_INET6, host, &bytes) == 1 ? bytes : nil
     }
 
     /// As it stands in `Host`: without the port that goes without saying.

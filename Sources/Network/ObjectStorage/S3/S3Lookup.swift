@@ -93,16 +93,15 @@ extension S3Client {
     package func beginning(of object: S3Location, count: Int) async throws(StoreError) -> (
         version: SourceFingerprint?, bytes: [UInt8]
     ) {
-        var run = RetryRun(client.options.retry)
-        let request = S3Request(self, object, query: [], name: object.source.text, byteLimit: count)
-        let opened = try await client.open(request, gates: client.storeGates, from: 0, validator: nil, &run)
+        var run = RetryRun(S3Request(self, object, byteLimit: count), client.options.retry)
+        let opened = try await client.open(&run)
         let headers = opened.response.headers
         // Asking for one more reads to the end of the answer, which keeps the connection.
         let bytes: [UInt8] = await StoreClient.beginning(of: opened.response.body, limit: count + 1)
         guard Int64(bytes.count) >= min(Int64(count), opened.contentLength ?? 0) else {
-            throw StoreError(.unavailable, "\(request.name): the transfer ended after \(bytes.count) bytes")
+            throw StoreError(.unavailable, "\(run.origin.name): the transfer ended after \(bytes.count) bytes")
         }
-        run.succeed(client.storeGates.budget(opened.endpoint))
+        run.succeed(at: opened.endpoint)
         let size: Int64? =
             ObjectTransfer.contentRange(headers.first(name: "Content-Range"))?.total ?? opened.contentLength
         let time: Int64 = headers.first(name: "Last-Modified").flatMap { ServerTime.http($0) } ?? 0

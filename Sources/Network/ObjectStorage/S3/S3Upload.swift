@@ -30,9 +30,11 @@ extension S3Client {
     }
 
     /// Deletes an object. One that does not exist is no error.
-    package func delete(_ location: S3Location) async throws(StoreError) {
+    package func delete(_ location: S3Location) async throws(StoreError) { try await delete(location, query: []) }
+
+    private func delete(_ location: S3Location, query: [(String, String)]) async throws(StoreError) {
         do {
-            _ = try await change("DELETE", location, [], [])
+            _ = try await change("DELETE", location, query, [])
         } catch  where error.kind == .missing {
             return
         }
@@ -41,7 +43,7 @@ extension S3Client {
     /// Begins an upload in parts. Returns its id.
     package func beginUpload(_ location: S3Location) async throws(StoreError) -> String {
         let answer = try await change("POST", location, [("uploads", "")], [])
-        guard let id = XMLFields.texts("UploadId", in: answer.body).first, !id.isEmpty else {
+        guard let id = XMLReader.texts("UploadId", in: answer.body).first, !id.isEmpty else {
             throw StoreError(.unavailable, "\(location.source.text): the object store returned no upload ID")
         }
         return id
@@ -73,7 +75,7 @@ extension S3Client {
         text += "</CompleteMultipartUpload>"
         do throws(StoreError) {
             let answer = try await change("POST", location, [("uploadId", upload)], Array(text.utf8))
-            if let tag = XMLFields.texts("ETag", in: answer.body).first { return tag }
+            if let tag = XMLReader.texts("ETag", in: answer.body).first { return tag }
             throw StoreError(.unavailable, "\(location.source.text): the object store did not confirm the upload")
         } catch  where error.reply?.status == 404 {
             // The upload is known no more when an answer was lost that said that the object is made.
@@ -98,11 +100,7 @@ extension S3Client {
 
     /// Forgets an upload and its parts. One that is not known any more is no error.
     package func abortUpload(_ location: S3Location, upload: String) async throws(StoreError) {
-        do {
-            _ = try await change("DELETE", location, [("uploadId", upload)], [])
-        } catch  where error.kind == .missing {
-            return
-        }
+        try await delete(location, query: [("uploadId", upload)])
     }
 
     /// Ids of the uploads to this very key that were begun and neither completed nor aborted; the first thousand.
@@ -111,40 +109,19 @@ extension S3Client {
         let answer = try await change(
             "GET", bucket,
             [("uploads", ""), ("encoding-type", "url"), ("prefix", String(decoding: location.key, as: UTF8.self))], [])
-        guard !XMLFields.texts("ListMultipartUploadsResult", in: answer.body).isEmpty else {
+        guard !XMLReader.texts("ListMultipartUploadsResult", in: answer.body).isEmpty else {
             throw StoreError(.unavailable, "\(location.source.text): the answer is not a listing of uploads")
         }
-        let keys = XMLFields.texts("Key", in: answer.body).map { PercentEncoding.decode(form: $0.utf8) }
-        let ids = XMLFields.texts("UploadId", in: answer.body)
+        let keys = XMLReader.texts("Key", in: answer.body).map { PercentEncoding.decode(form: $0.utf8) }
+        let ids = XMLReader.texts("UploadId", in: answer.body)
         return zip(keys, ids).filter { $0.0 == location.key }.map(\.1)
     }
 
     private func change(
         _ method: String, _ location: S3Location, _ query: [(String, String)], _ bytes: [UInt8]
     ) async throws(StoreError) -> (headers: HTTPHeaders, body: [UInt8]) {
-        let request = S3Request(
-            self, location, query: query.map { (name: $0.0, value: $0.1) }, name: location.source.text,
-            method: method, body: bytes)
-        return try await client.exchange(request, gates: client.storeGates, limit: ListedPage.byteLimit)
-    }
-}
-
-enum XMLFields {
-    /// The texts of all elements of a name, in order; those before what is no XML.
-    static func texts(_ name: String, in xml: [UInt8]) -> [String] {
-        var reader = XMLReader(xml)
-        var texts: [String] = []
-        var text: [UInt8] = []
-        while case .some(.some(let event)) = try? reader.next() {
-            switch event {
-            case .start: text = []
-            case .text(let piece): text += piece
-            case .end(let ended):
-                if ended == name { texts.append(String(decoding: text, as: UTF8.self)) }
-                text = []
-            }
-        }
-        return texts
+        try await client.exchange(
+            S3Request(self, location, query: query, method: method, body: bytes), limit: ListedPage.byteLimit)
     }
 }
 
@@ -174,13 +151,8 @@ package final class StreamingUpload {
         guard tags.count < Self.partCount else {
             throw StoreError(.tooLarge, "\(location.source.text): an object has at most \(Self.partCount) parts")
         }
-        let id: String
-        if let upload {
-            id = upload
-        } else {
-            id = try await s3.beginUpload(location)
-            upload = id
-        }
+        let id: String = if let upload { upload } else { try await s3.beginUpload(location) }
+        upload = id
         tags.append(try await s3.uploadPart(location, upload: id, number: tags.count + 1, bytes))
     }
 

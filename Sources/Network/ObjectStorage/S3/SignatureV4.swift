@@ -5,53 +5,36 @@
 internal import ClusterModel
 internal import Crypto
 
-package struct SignatureV4: Sendable {
+struct SignatureV4: Sendable {
     /// SHA-256 of nothing, as the hash of a request without a body.
-    package static let emptyPayloadHash = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+    static let emptyPayloadHash = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
     /// What is signed.
-    package struct Request: Sendable {
-        package var method: String
+    struct Request: Sendable {
+        var method: String
         /// Percent-encoded, as it stands in the request line; begins with "/".
-        package var path: String
+        var path: String
         /// Names and values, not encoded.
-        package var query: [(name: String, value: String)]
+        var query: [(name: String, value: String)]
         /// `Host` included. Names in any case; a name may come twice.
-        package var headers: [(name: String, value: String)]
+        var headers: [(name: String, value: String)]
         /// Hexadecimal SHA-256 of the body, or `UNSIGNED-PAYLOAD`.
-        package var payloadHash: String
-
-        package init(
-            method: String, path: String, query: [(name: String, value: String)],
-            headers: [(name: String, value: String)], payloadHash: String = SignatureV4.emptyPayloadHash
-        ) {
-            self.method = method
-            self.path = path
-            self.query = query
-            self.headers = headers
-            self.payloadHash = payloadHash
-        }
+        var payloadHash: String = SignatureV4.emptyPayloadHash
     }
 
-    package let credentials: Credentials
-    package let region: String
-    package let service: String
-
-    package init(credentials: Credentials, region: String, service: String = "s3") {
-        self.credentials = credentials
-        self.region = region
-        self.service = service
-    }
+    let credentials: Credentials
+    let region: String
+    var service: String = "s3"
 
     // MARK: The steps
 
     /// "20150830T123600Z" of seconds since 1970.
-    package static func timestamp(_ seconds: Int64) -> String {
+    static func timestamp(_ seconds: Int64) -> String {
         CivilTime(secondsSince1970: seconds).text.filter { $0 != "-" && $0 != ":" } + "Z"
     }
 
     /// The query as it is signed, which is also how it is sent: sorted by encoded name, then value.
-    package static func canonicalQuery(_ query: [(name: String, value: String)]) -> String {
+    static func canonicalQuery(_ query: [(name: String, value: String)]) -> String {
         query.map {
             (
                 PercentEncoding.encode($0.name.utf8, keepsSlash: false),
@@ -74,7 +57,7 @@ package struct SignatureV4: Sendable {
         return values.sorted { $0.key < $1.key }.map { ($0.key, $0.value.joined(separator: ",")) }
     }
 
-    package static func canonicalRequest(_ request: Request) -> String {
+    static func canonicalRequest(_ request: Request) -> String {
         let headers = canonicalHeaders(request.headers)
         return [
             request.method, request.path, canonicalQuery(request.query),
@@ -85,13 +68,13 @@ package struct SignatureV4: Sendable {
 
     private func scope(_ timestamp: String) -> String { "\(timestamp.prefix(8))/\(region)/\(service)/aws4_request" }
 
-    package func stringToSign(_ request: Request, timestamp: String) -> String {
+    func stringToSign(_ request: Request, timestamp: String) -> String {
         let hash = SHA256.hash(data: Array(Self.canonicalRequest(request).utf8))
         return ["AWS4-HMAC-SHA256", timestamp, scope(timestamp), HexText.text(hash)].joined(separator: "\n")
     }
 
     /// The value of `Authorization` for a request that has all its headers.
-    package func authorization(_ request: Request, timestamp: String) -> String {
+    func authorization(_ request: Request, timestamp: String) -> String {
         func sign(_ text: String, with key: some Sequence<UInt8>) -> HMAC<SHA256>.MAC {
             HMAC<SHA256>.authenticationCode(for: Array(text.utf8), using: SymmetricKey(data: Array(key)))
         }
@@ -104,12 +87,29 @@ package struct SignatureV4: Sendable {
     }
 
     /// The headers that make a request to S3 a signed one: the date, the hash of the body, the token, the signature.
-    package func signedHeaders(_ request: Request, seconds: Int64) -> [(name: String, value: String)] {
+    func signedHeaders(_ request: Request, seconds: Int64) -> [(name: String, value: String)] {
         let timestamp = Self.timestamp(seconds)
         var added = [("x-amz-content-sha256", request.payloadHash), ("x-amz-date", timestamp)]
         if let token = credentials.sessionToken { added.append(("x-amz-security-token", token)) }
         var signed = request
         signed.headers += added.map { (name: $0.0, value: $0.1) }
         return signed.headers + [("Authorization", authorization(signed, timestamp: timestamp))]
+    }
+}
+
+extension CredentialProvider {
+    /// The headers of a request, signed unless requests are anonymous, and who has signed them.
+    ///
+    /// - Parameter name: of the request, for errors.
+    func sign(
+        _ request: SignatureV4.Request, region: String, service: String, clock: () -> Int64, name: String
+    ) async throws(StoreError) -> (headers: [(name: String, value: String)], signer: Credentials?) {
+        do throws(CredentialError) {
+            guard let signer = try await credentials() else { return (request.headers, nil) }
+            let signature = SignatureV4(credentials: signer, region: region, service: service)
+            return (signature.signedHeaders(request, seconds: clock()), signer)
+        } catch {
+            throw StoreError(.unavailable, "\(name): \(error.text)")
+        }
     }
 }

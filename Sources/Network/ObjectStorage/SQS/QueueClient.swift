@@ -93,54 +93,35 @@ package struct QueueClient: Sendable {
 
     /// Reads the answer to ReceiveMessage.
     package static func messages(xml: [UInt8]) throws(XMLReader.Malformed) -> [QueueMessage] {
-        var reader = XMLReader(xml)
         var messages: [QueueMessage] = []
-        var path: [String] = []
-        var receipt = ""
-        var body: [UInt8] = []
-        while let event = try reader.next() {
-            switch event {
-            case .start(let name):
-                if path.isEmpty, !name.hasPrefix("ReceiveMessage") {
-                    throw XMLReader.Malformed(text: "<\(name)>, no messages")
-                }
-                path.append(name)
-                if name == "Message" { (receipt, body) = ("", []) }
-            case .text(let piece):
-                guard path.dropLast().last == "Message" else { continue }
-                if path.last == "ReceiptHandle" { receipt += String(decoding: piece, as: UTF8.self) }
-                if path.last == "Body" { body += piece }
-            case .end:
-                if path.popLast() == "Message", messages.count < messageCount, !receipt.isEmpty {
-                    messages.append(QueueMessage(receipt: receipt, body: body))
-                }
+        var (receipt, body): (String, [UInt8]) = ("", [])
+        try XMLReader.elements(in: xml) { path, text throws(XMLReader.Malformed) in
+            guard path[0].hasPrefix("ReceiveMessage") else {
+                throw XMLReader.Malformed(text: "<\(path[0])>, no messages")
             }
+            if path.suffix(2) == ["Message", "ReceiptHandle"] { receipt = String(decoding: text, as: UTF8.self) }
+            if path.suffix(2) == ["Message", "Body"] { body = text }
+            guard path.last == "Message" else { return }
+            if messages.count < messageCount, !receipt.isEmpty {
+                messages.append(QueueMessage(receipt: receipt, body: body))
+            }
+            (receipt, body) = ("", [])
         }
         return messages
     }
 
     private func ask(_ parameters: [(String, String)]) async throws(StoreError) -> [UInt8] {
-        let form = SignatureV4.canonicalQuery(
-            (parameters + [("Version", "2012-11-05")]).map { (name: $0.0, value: $0.1) })
+        let form = SignatureV4.canonicalQuery(parameters + [("Version", "2012-11-05")])
         let bytes = Array(form.utf8)
-        var request = SignatureV4.Request(
+        let request = SignatureV4.Request(
             method: "POST", path: url.path, query: [],
             headers: [
                 (name: "Host", value: url.authority),
                 (name: "Content-Type", value: "application/x-www-form-urlencoded"),
+                (name: "Accept", value: "application/xml"),
             ], payloadHash: HexText.text(SHA256.hash(data: bytes)))
-        request.headers.append((name: "Accept", value: "application/xml"))
-        var headers = request.headers
-        let signer: Credentials?
-        do throws(CredentialError) {
-            signer = try await provider.credentials()
-            if let credentials = signer {
-                headers = SignatureV4(credentials: credentials, region: region, service: "sqs")
-                    .signedHeaders(request, seconds: clock())
-            }
-        } catch {
-            throw StoreError(.unavailable, "the queue \(text): \(error.text)")
-        }
+        let (headers, signer) = try await provider.sign(
+            request, region: region, service: "sqs", clock: clock, name: "the queue \(text)")
         do {
             return try await send(bytes, headers, signer)
         } catch let error as StoreError {
@@ -157,14 +138,8 @@ package struct QueueClient: Sendable {
         let response = try await client.send(
             PreparedRequest(base: url, target: url.path, headers: headers, method: "POST", body: body),
             limit: .nanoseconds(client.options.stallTimeout.nanoseconds))
-        var answer: [UInt8] = []
-        for try await piece in response.body {
-            answer += piece.readableBytesView
-            guard answer.count <= Self.answerByteLimit else {
-                throw StoreError(
-                    .unavailable, "the queue \(text): the answer has more than \(Self.answerByteLimit) bytes")
-            }
-        }
+        let answer: [UInt8] = try await StoreClient.whole(
+            response.body, limit: Self.answerByteLimit, of: "the queue \(text)")
         guard response.status.code == 200 else {
             let error = S3ErrorBody(xml: answer)
             if error.refusesCredentials, let signer { provider.refuse(signer) }
