@@ -7,7 +7,7 @@
 package import ClusterModel
 internal import FoundationEssentials
 internal import SwiftProtobuf
-internal import Wire
+package import Wire
 
 /// One decoder. The raw value is the first byte of a fuzzer's input and of a file of Tests/Fixtures/fuzz: never used
 /// again for another one.
@@ -288,5 +288,16 @@ package enum HostileDecoder: UInt8, CaseIterable, Sendable {
         } catch {
             preconditionFailure("a sample cannot be encoded: \(error)")
         }
+    }
+}
+
+extension GossipOpener {
+    /// Opens a datagram that is in an array.
+    package mutating func open(_ bytes: [UInt8]) throws(DroppedDatagram) -> GossipPacket {
+        // The closure throws any error in the standard library's signature: the result carries it instead.
+        let result = bytes.withUnsafeBytes { start -> Result<GossipPacket, DroppedDatagram> in
+            do throws(DroppedDatagram) { return .success(try open(start)) } catch { return .failure(error) }
+        }
+        return try result.get()
     }
 }

@@ -28,8 +28,7 @@ package struct ClusterKey: Hashable, Sendable, CustomStringConvertible {
     }
 
     package static func random() -> ClusterKey {
-        var generator = SystemRandomNumberGenerator()
-        guard let key = ClusterKey(bytes: (0..<byteCount).map { _ in UInt8.random(in: 0...255, using: &generator) })
+        guard let key = ClusterKey(bytes: (0..<byteCount).map { _ in UInt8.random(in: 0...255) })
         else { preconditionFailure("a key has 32 bytes") }
         return key
     }

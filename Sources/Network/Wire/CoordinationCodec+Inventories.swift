@@ -44,7 +44,6 @@ extension CoordinationCodec {
     }
 
     static func inventory(_ bytes: Data, _ layout: ShardLayout) throws(PacketError) -> Inventory {
-        guard let inventory = Inventory(bytes: Array(bytes), layout: layout) else { throw .malformed("inventory") }
-        return inventory
+        try Inventory(bytes: Array(bytes), layout: layout).required("inventory")
     }
 }

@@ -123,11 +123,6 @@ extension CoordinationCodec {
         return specification
     }
 
-    static func corrections(_ bytes: Data) throws(PacketError) -> Corrections {
-        guard let corrections = Corrections(bytes: bytes) else { throw .malformed("corrections") }
-        return corrections
-    }
-
     package static func decode(_ message: Ocr_V1_FingerprintMessage) throws(PacketError) -> SourceFingerprint {
         guard message.tag.count <= Limits.sourceTagByteCount else { throw .malformed("tag of a file") }
         return SourceFingerprint(
@@ -150,9 +145,7 @@ extension CoordinationCodec {
 
     static func decode(_ message: Ocr_V1_RecordMessage) throws(PacketError) -> Record {
         let (key, specification) = try job(message.key, message.specification)
-        guard let number = UInt8(exactly: message.outcome), let outcome = Outcome(rawValue: number) else {
-            throw .malformed("outcome")
-        }
+        let outcome = try UInt8(exactly: message.outcome).flatMap(Outcome.init(rawValue:)).required("outcome")
         let digest: Bits128? = message.resultDigest.isEmpty ? nil : try bits(message.resultDigest, "digest of a result")
         guard let cohorts = CohortRange(packed: message.cohorts) else { throw .malformed("cohorts of a job") }
         var record = Record(
@@ -161,15 +154,13 @@ extension CoordinationCodec {
             failures: try counter(message.failures, "number of failures"),
             lastFailure: message.hasLastFailure ? try decode(message.lastFailure) : nil, resultDigest: digest,
             cohorts: cohorts)
-        record.corrections = try corrections(message.corrections)
+        record.corrections = try Corrections(bytes: message.corrections).required("corrections")
         guard record.isConsistent else { throw .malformed("record that contradicts itself") }
         return record
     }
 
     static func decode(_ message: Ocr_V1_AttemptFailureMessage) throws(PacketError) -> AttemptFailure {
-        guard let number = UInt16(exactly: message.code), let code = Failure.Code(rawValue: number) else {
-            throw .malformed("code of a failure")
-        }
+        let code = try UInt16(exactly: message.code).flatMap(Failure.Code.init(rawValue:)).required("code of a failure")
         // `Failure` would cut it, and the record would have another stamp than at the sender.
         guard message.detail.utf8.count <= Limits.failureDetailByteCount else {
             throw .malformed("detail of a failure")

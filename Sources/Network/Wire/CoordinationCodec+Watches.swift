@@ -34,9 +34,7 @@ extension CoordinationCodec {
 
     private static func decode(_ message: Ocr_V1_WatchMessage) throws(PacketError) -> Watch {
         let id: Bits128 = try bits(message.id, "id of a watch")
-        guard let state = UInt8(exactly: message.state).flatMap(Watch.State.init) else {
-            throw .malformed("state of a watch")
-        }
+        let state = try UInt8(exactly: message.state).flatMap(Watch.State.init).required("state of a watch")
         guard message.source.count <= Limits.sourceByteCount else { throw .malformed("source of a watch") }
         guard message.languageRules.count <= Limits.watchRuleCount,
             message.languageRules.allSatisfy({ $0.count <= Limits.watchRuleByteCount })

@@ -128,7 +128,7 @@ extension CoordinationCodec {
                 rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
                 sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored)
             submission.keepsOtherOrigin = entry.keepsOtherOrigin
-            submission.corrections = try corrections(entry.corrections)
+            submission.corrections = try Corrections(bytes: entry.corrections).required("corrections")
             submission.isCorrection = entry.isCorrection && entry.hasSunk && !entry.corrections.isEmpty
             return submission
         }

@@ -135,8 +135,7 @@ package enum CoordinationCodec {
 
     /// - Parameter part: what the error calls the field.
     static func bits(_ bytes: Data, _ part: String) throws(PacketError) -> Bits128 {
-        guard let bits = Bits128(bytes: bytes) else { throw .malformed(part) }
-        return bits
+        try Bits128(bytes: bytes).required(part)
     }
 
     static func key(_ bytes: Data) throws(PacketError) -> JobKey { JobKey(try bits(bytes, "key of a job")) }
@@ -162,8 +161,7 @@ package enum CoordinationCodec {
     }
 
     static func shards(_ words: [UInt64], _ layout: ShardLayout) throws(PacketError) -> ShardSet {
-        guard let set = ShardSet(words: words, layout: layout) else { throw .malformed("set of shards") }
-        return set
+        try ShardSet(words: words, layout: layout).required("set of shards")
     }
 
     static func language(_ text: String) throws(PacketError) -> String {

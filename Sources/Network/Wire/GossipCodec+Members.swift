@@ -115,9 +115,7 @@ extension GossipCodec {
     }
 
     package static func decode(_ message: Ocr_V1_UpdateMessage) throws(PacketError) -> MemberUpdate {
-        guard let number = UInt8(exactly: message.status), let status = MemberStatus(rawValue: number) else {
-            throw .malformed("status")
-        }
+        let status = try UInt8(exactly: message.status).flatMap(MemberStatus.init(rawValue:)).required("status")
         guard message.statusAgeSeconds == 0 || !status.isPresent else { throw .malformed("age of a status") }
         let update = MemberUpdate(
             identity: try decode(message.identity), incarnation: message.incarnation, status: status,

@@ -6,10 +6,6 @@ extension GossipCodec {
     /// Numbers of shards that a cluster can have.
     package static let shardCounts = 1...65_536
 
-    /// Longest message of an exchange: room for `Limits.memberCount` members whose labels are all as long as they may be.
-    /// The transport refuses longer ones before they are decoded.
-    package static let exchangeByteCount = 2 << 20
-
     // MARK: Encoding
 
     package static func encode(_ state: StateExchange) -> Ocr_V1_ExchangeRequest {
@@ -22,7 +18,9 @@ extension GossipCodec {
         var response = Ocr_V1_ExchangeResponse()
         switch reply {
         case .state(let state): response.state = message(state)
-        case .refused(let refusal): response.refusal = encode(refusal)
+        case .refused(.mismatch(let mismatch)): response.refusal.mismatch = encode(mismatch)
+        case .refused(.yourself): response.refusal.yourself = true
+        case .refused(.unavailable): response.refusal.unavailable = true
         }
         return response
     }
@@ -43,16 +41,6 @@ extension GossipCodec {
         message.hasMembers_p = state.members != nil
         message.members = (state.members ?? []).map { encode($0) }
         message.loads = state.loads.map { encode($0) }
-        return message
-    }
-
-    private static func encode(_ refusal: ExchangeRefusal) -> Ocr_V1_RefusalMessage {
-        var message = Ocr_V1_RefusalMessage()
-        switch refusal {
-        case .mismatch(let mismatch): message.mismatch = encode(mismatch)
-        case .yourself: message.yourself = true
-        case .unavailable: message.unavailable = true
-        }
         return message
     }
 

@@ -35,7 +35,21 @@ package enum GossipCodec {
         message.cluster = tag(of: cluster)
         message.protocol = sentVersion(of: cluster)
         message.boot = packet.sender.boot.rawValue
-        message.kind = kind(packet.kind)
+        switch packet.kind {
+        case .ping(let sequence, let target):
+            message.ping.sequence = sequence
+            if let target { message.ping.target = .init(target.bits.bytes) }
+        case .ack(let sequence): message.ack.sequence = sequence
+        case .nack(let sequence): message.nack.sequence = sequence
+        case .pingRequest(let sequence, let target, let endpoint):
+            message.pingRequest.sequence = sequence
+            message.pingRequest.target = .init(target.bits.bytes)
+            message.pingRequest.endpoint = encode(endpoint)
+        case .gossip: message.gossip = Ocr_V1_GossipMessage()
+        case .claim(let uptime, let session):
+            message.claim.uptimeMilliseconds = uptime
+            message.claim.session = session
+        }
         message.updates = packet.updates.map { encode($0) }
         message.loads = packet.loads.map { encode($0) }
         return message
@@ -48,7 +62,7 @@ package enum GossipCodec {
     package static func packet(
         _ bytes: [UInt8], id: NodeID, session: UInt64, cluster: ClusterIdentity
     ) throws(PacketError) -> GossipPacket {
-        guard let message = try? Ocr_V1_PacketMessage(serializedBytes: bytes, options: decodingOptions) else {
+        guard let message = try? Ocr_V1_PacketMessage(serializedBytes: bytes, options: .bounded) else {
             throw .malformed("no packet")
         }
         return try packet(message, id: id, session: session, cluster: cluster)
@@ -65,36 +79,6 @@ package enum GossipCodec {
         return GossipPacket(
             sender: MemberIdentity(id: id, boot: Boot(message.boot), session: session), kind: try kind(message.kind),
             updates: try message.updates.map(decode), loads: try message.loads.map(decode))
-    }
-
-    private static func kind(_ kind: GossipPacket.Kind) -> Ocr_V1_PacketMessage.OneOf_Kind {
-        switch kind {
-        case .ping(let sequence, let target):
-            var message = Ocr_V1_PingMessage()
-            message.sequence = sequence
-            if let target { message.target = .init(target.bits.bytes) }
-            return .ping(message)
-        case .ack(let sequence):
-            var message = Ocr_V1_AckMessage()
-            message.sequence = sequence
-            return .ack(message)
-        case .nack(let sequence):
-            var message = Ocr_V1_NackMessage()
-            message.sequence = sequence
-            return .nack(message)
-        case .pingRequest(let sequence, let target, let endpoint):
-            var message = Ocr_V1_PingRequestMessage()
-            message.sequence = sequence
-            message.target = .init(target.bits.bytes)
-            message.endpoint = encode(endpoint)
-            return .pingRequest(message)
-        case .gossip: return .gossip(Ocr_V1_GossipMessage())
-        case .claim(let uptime, let session):
-            var message = Ocr_V1_ClaimMessage()
-            message.uptimeMilliseconds = uptime
-            message.session = session
-            return .claim(message)
-        }
     }
 
     private static func kind(_ kind: Ocr_V1_PacketMessage.OneOf_Kind?) throws(PacketError) -> GossipPacket.Kind {
@@ -156,14 +140,14 @@ package enum GossipCodec {
         guard packet.sender == identity else { throw .malformed("two boots of one sender") }
         return packet
     }
+}
 
-    // MARK: Rules of decoding
-
+extension BinaryDecodingOptions {
     /// Fields of a later version are passed over, and nesting is bounded.
-    static var decodingOptions: BinaryDecodingOptions {
+    static var bounded: BinaryDecodingOptions {
         var options = BinaryDecodingOptions()
         options.discardUnknownFields = true
-        options.messageDepthLimit = depthLimit
+        options.messageDepthLimit = GossipCodec.depthLimit
         return options
     }
 }

@@ -8,6 +8,7 @@
 
 import ClusterModel
 internal import Crypto
+internal import FoundationEssentials
 internal import SwiftProtobuf
 
 /// Opens what a node receives.
@@ -53,14 +54,6 @@ package struct GossipOpener: Sendable {
     /// Sessions that are remembered.
     package var sessionCount: Int { sessions.count }
 
-    package mutating func open(_ bytes: [UInt8]) throws(DroppedDatagram) -> GossipPacket {
-        // The closure throws any error in the standard library's signature: the result carries it instead.
-        let result = bytes.withUnsafeBytes { start -> Result<GossipPacket, DroppedDatagram> in
-            do throws(DroppedDatagram) { return .success(try open(start)) } catch { return .failure(error) }
-        }
-        return try result.get()
-    }
-
     /// The packet in a datagram. Throws the reason why there is none; the datagram is spent then, too, if it was authentic.
     package mutating func open(_ bytes: UnsafeRawBufferPointer) throws(DroppedDatagram) -> GossipPacket {
         guard bytes.count >= GossipPacket.envelopeByteCount else { throw .truncated }
@@ -68,7 +61,7 @@ package struct GossipOpener: Sendable {
         guard bytes[0] == EnvelopeHeader.version else { throw .unknownProtocol }
         let header = EnvelopeHeader(reading: bytes)
         let content = try authenticate(bytes, header)
-        guard takeCounter(header) else { throw .replay }
+        guard sessions[header.sender]?.window.take(header.counter) == true else { throw .replay }
         do throws(PacketError) {
             return try GossipCodec.packet(
                 content, id: header.sender.id, session: header.sender.session, cluster: cluster)
@@ -93,17 +86,12 @@ package struct GossipOpener: Sendable {
                 if let cached, cached.source == candidate.key { cached.key } else {
                     candidate.key.gossipKey(of: header.sender)
                 }
-            let content: [UInt8]
-            do {
-                let box = try AES.GCM.SealedBox(
-                    nonce: AES.GCM.Nonce(data: header.nonceBytes), ciphertext: body, tag: tag)
-                content = Array(try AES.GCM.open(box, using: key, authenticating: head))
-            } catch {
-                continue
-            }
+            guard let box = try? AES.GCM.SealedBox(nonce: .init(data: header.nonceBytes), ciphertext: body, tag: tag),
+                let content = try? AES.GCM.open(box, using: key, authenticating: head)
+            else { continue }
             latestKey = candidate.key
             remember(header.sender, source: candidate.key, key: key)
-            return content
+            return Array(content)
         }
         throw .forged
     }
@@ -118,10 +106,6 @@ package struct GossipOpener: Sendable {
         }
         sessions[sender, default: Session(lastHeard: heardCount)].lastHeard = heardCount
         if sessions[sender]?.cached?.source != source { sessions[sender]?.cached = (source, key) }
-    }
-
-    private mutating func takeCounter(_ header: EnvelopeHeader) -> Bool {
-        sessions[header.sender]?.window.take(header.counter) ?? false
     }
 
     private static func ring(of keyring: Keyring) -> [RingKey] {

@@ -13,19 +13,14 @@ package struct GossipSealer: Sendable, ~Copyable {
     private let cluster: ClusterIdentity
     private var identity: MemberIdentity
     private var counter: UInt64 = 0
-    // Of the keyring's first key and the identity; recomputed when either changes.
-    private var keyTag: UInt32
-    private var key: SymmetricKey
-    /// The same of the other keys that were used.
-    private var otherKeys: [ClusterKey: SymmetricKey] = [:]
+    /// What was derived from the identity and each key that was used; forgotten when the identity or the keyring changes.
+    private var derived: [ClusterKey: (tag: UInt32, key: SymmetricKey)] = [:]
 
     /// - Parameter identity: the node itself. Its session must be chosen afresh at every start of the process.
     package init(keyring: Keyring, cluster: ClusterIdentity, identity: MemberIdentity) {
         self.keyring = keyring
         self.cluster = cluster
         self.identity = identity
-        keyTag = keyring.primary.gossipTag
-        key = keyring.primary.gossipKey(of: EnvelopeSender(id: identity.id, session: identity.session))
     }
 
     /// The datagram of a packet: at most `Limits.datagramByteCount` bytes, different in every call.
@@ -39,9 +34,14 @@ package struct GossipSealer: Sendable, ~Copyable {
             packet.sender.id == identity.id && packet.sender.session == identity.session,
             "a packet is sealed by its sender")
         counter += 1
-        let (keyTag, key) = other.flatMap { sealing(with: $0) } ?? (keyTag, key)
-        let header = EnvelopeHeader(
-            keyTag: keyTag, sender: EnvelopeSender(id: identity.id, session: identity.session), counter: counter)
+        let sender = EnvelopeSender(id: identity.id, session: identity.session)
+        let source: ClusterKey =
+            if let other, keyring.keys.contains(other), counter % Self.trialInterval != 0 { other } else {
+                keyring.primary
+            }
+        let (keyTag, key) = derived[source] ?? (source.gossipTag, source.gossipKey(of: sender))
+        derived[source] = (keyTag, key)
+        let header = EnvelopeHeader(keyTag: keyTag, sender: sender, counter: counter)
         let head = header.bytes
         let box: AES.GCM.SealedBox
         do {
@@ -59,31 +59,15 @@ package struct GossipSealer: Sendable, ~Copyable {
     /// Now and then the first key is used all the same: whoever has it meanwhile shows that by using it, too.
     private static let trialInterval: UInt64 = 16
 
-    private mutating func sealing(with other: ClusterKey) -> (UInt32, SymmetricKey)? {
-        guard other != keyring.primary, keyring.keys.contains(other), counter % Self.trialInterval != 0 else {
-            return nil
-        }
-        if let known = otherKeys[other] { return (other.gossipTag, known) }
-        let made = other.gossipKey(of: EnvelopeSender(id: identity.id, session: identity.session))
-        otherKeys[other] = made
-        return (other.gossipTag, made)
-    }
-
     /// Sends with the first key of that ring from now on. The counter goes on: a key that comes back meets new nonces.
     package mutating func replace(keyring: Keyring) {
         self.keyring = keyring
-        renewKey()
+        derived = [:]
     }
 
     /// Sends as that identity from now on (a raised boot). The counter goes on.
     package mutating func replace(identity: MemberIdentity) {
         self.identity = identity
-        renewKey()
-    }
-
-    private mutating func renewKey() {
-        otherKeys = [:]
-        keyTag = keyring.primary.gossipTag
-        key = keyring.primary.gossipKey(of: EnvelopeSender(id: identity.id, session: identity.session))
+        derived = [:]
     }
 }

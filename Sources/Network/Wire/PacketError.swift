@@ -20,3 +20,11 @@ package enum PacketError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 }
+
+extension Optional {
+    /// The value, which a message must have had. Throws `malformed` with the name `part` if there is none.
+    func required(_ part: String) throws(PacketError) -> Wrapped {
+        guard let value = self else { throw .malformed(part) }
+        return value
+    }
+}

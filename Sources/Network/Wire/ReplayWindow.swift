@@ -8,16 +8,11 @@ struct ReplayWindow: Hashable, Sendable {
     /// Datagrams by which a late one may be overtaken.
     static let width: UInt64 = 256
 
-    private var highest: UInt64?
+    private var highest: UInt64 = 0
     private var ring = SIMD4<UInt64>()
 
     /// Whether the counter is new; it is not afterwards.
     mutating func take(_ counter: UInt64) -> Bool {
-        guard let highest else {
-            self.highest = counter
-            mark(counter)
-            return true
-        }
         if counter > highest {
             let distance = counter - highest
             if distance >= Self.width {
@@ -26,9 +21,7 @@ struct ReplayWindow: Hashable, Sendable {
                 // Without a sum that could overflow: what is skipped ends just below the counter.
                 for step in 0..<distance { clear(counter - step) }
             }
-            self.highest = counter
-            mark(counter)
-            return true
+            highest = counter
         }
         guard highest - counter < Self.width, !isMarked(counter) else { return false }
         mark(counter)

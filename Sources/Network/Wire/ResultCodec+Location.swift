@@ -23,9 +23,7 @@ extension ResultCodec {
 
     /// The name that `locating` added to a stored body; nil if it has none.
     package static func segment(of body: [UInt8]) -> String? {
-        var options = BinaryDecodingOptions()
-        options.discardUnknownFields = true
-        let location = try? Ocr_V1_ResultLocationMessage(serializedBytes: body, options: options)
+        let location = try? Ocr_V1_ResultLocationMessage(serializedBytes: body, options: .bounded)
         return location.flatMap { isSegmentName($0.segment) ? $0.segment : nil }
     }
 

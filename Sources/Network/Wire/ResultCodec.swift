@@ -10,10 +10,7 @@ internal import FoundationEssentials
 internal import SwiftProtobuf
 
 /// Why bytes are not a result.
-package struct ResultCodecError: Error, Hashable, Sendable, CustomStringConvertible {
-    package let description: String
-    package init(_ description: String) { self.description = description }
-}
+package typealias ResultCodecError = HintedError<ResultCodec>
 
 /// Encodes and decodes `JobResult`.
 package enum ResultCodec {
@@ -24,12 +21,7 @@ package enum ResultCodec {
     /// outputs out of order or of more than `Limits.outputByteCount`, or would be larger than `Limits.resultByteCount`;
     /// names the output that is largest then.
     package static func encode(_ result: JobResult) throws(ResultCodecError) -> StoredResult {
-        guard (1...pageCountLimit).contains(result.pages.count) else {
-            throw ResultCodecError("a result of \(result.pages.count) pages")
-        }
-        guard result.sourceSHA256.count == 32 else {
-            throw ResultCodecError("a source digest of \(result.sourceSHA256.count) bytes")
-        }
+        try check(pageCount: result.pages.count, digestByteCount: result.sourceSHA256.count)
         var message = Ocr_V1_ResultMessage()
         var byteCount = 0
         for page in result.pages {
@@ -53,7 +45,7 @@ package enum ResultCodec {
         guard result.outputs.reduce(0, { $0 + $1.bytes.count }) <= Limits.outputByteCount else {
             throw tooLarge(result.outputs.map { ($0.kind, $0.bytes.count) }, limit: Limits.outputByteCount)
         }
-        for output in result.outputs { message.outputs.append(try OutputCodec.encode(output)) }
+        message.outputs = try result.outputs.map(OutputCodec.encode)
         let body: [UInt8]
         do {
             body = try message.serializedBytes()
@@ -78,35 +70,19 @@ package enum ResultCodec {
     ///   only.
     package static func decode(_ body: [UInt8], withOutputs: Bool = true) throws(ResultCodecError) -> JobResult {
         guard body.count <= Limits.resultByteCount else { throw tooLarge([]) }
-        var options = BinaryDecodingOptions()
-        options.discardUnknownFields = true
-        options.messageDepthLimit = 8
         let message: Ocr_V1_ResultMessage
         do {
-            message = try Ocr_V1_ResultMessage(serializedBytes: body, options: options)
+            message = try Ocr_V1_ResultMessage(serializedBytes: body, options: .bounded)
         } catch {
             throw ResultCodecError("the bytes are not a result: \(error)")
         }
-        guard (1...pageCountLimit).contains(message.pages.count) else {
-            throw ResultCodecError("a result of \(message.pages.count) pages")
-        }
-        guard message.sourceSha256.count == 32 else {
-            throw ResultCodecError("a source digest of \(message.sourceSha256.count) bytes")
-        }
-        guard let node = Bits128(bytes: message.node) else {
-            throw ResultCodecError("a node id of \(message.node.count) bytes")
-        }
+        try check(pageCount: message.pages.count, digestByteCount: message.sourceSha256.count)
+        let node: Bits128 = try bits(message.node, "a node id")
         guard let milliseconds = Int(exactly: message.milliseconds) else {
             throw ResultCodecError("a time of \(message.milliseconds) ms")
         }
-        let reused = message.hasReused ? Bits128(bytes: message.reused) : nil
-        guard !message.hasReused || reused != nil else {
-            throw ResultCodecError("a job's key of \(message.reused.count) bytes")
-        }
-        let whole = message.hasWholeDigest ? Bits128(bytes: message.wholeDigest) : nil
-        guard !message.hasWholeDigest || whole != nil else {
-            throw ResultCodecError("a digest of \(message.wholeDigest.count) bytes")
-        }
+        let reused: Bits128? = message.hasReused ? try bits(message.reused, "a job's key") : nil
+        let whole: Bits128? = message.hasWholeDigest ? try bits(message.wholeDigest, "a digest") : nil
         guard whole == nil || message.outputs.isEmpty && message.pages.allSatisfy({ $0.text.isEmpty }) else {
             throw ResultCodecError("a remainder with texts or outputs")
         }
@@ -134,11 +110,19 @@ package enum ResultCodec {
             candidates: message.candidates.isEmpty ? nil : message.candidates)
     }
 
+    private static func check(pageCount: Int, digestByteCount: Int) throws(ResultCodecError) {
+        guard (1...pageCountLimit).contains(pageCount) else { throw ResultCodecError("a result of \(pageCount) pages") }
+        guard digestByteCount == 32 else { throw ResultCodecError("a source digest of \(digestByteCount) bytes") }
+    }
+
+    private static func bits(_ bytes: Data, _ what: String) throws(ResultCodecError) -> Bits128 {
+        guard let bits = Bits128(bytes: bytes) else { throw ResultCodecError("\(what) of \(bytes.count) bytes") }
+        return bits
+    }
+
     /// The same, with the name that a backup has recorded for the node.
     package static func origin(of body: [UInt8]) -> (node: NodeID, name: String?)? {
-        var options = BinaryDecodingOptions()
-        options.discardUnknownFields = true
-        guard let message = try? Ocr_V1_ResultOriginMessage(serializedBytes: body, options: options),
+        guard let message = try? Ocr_V1_ResultOriginMessage(serializedBytes: body, options: .bounded),
             let bits = Bits128(bytes: message.node)
         else { return nil }
         let isNamed = (1...Limits.memberLabelByteCount).contains(message.nodeName.utf8.count)

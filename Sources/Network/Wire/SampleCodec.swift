@@ -122,9 +122,7 @@ package enum SampleCodec {
             }
             return .other(StoredResult(digest: digest, body: body))
         case .failed(let message):
-            guard let code = Failure.Code(name: message.code) else {
-                throw .malformed("code of a failure")
-            }
+            let code = try Failure.Code(name: message.code).required("code of a failure")
             return .failed(Failure(code, message.detail))
         case nil: throw .malformed("answer without a kind")
         }
