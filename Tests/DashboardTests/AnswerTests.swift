@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import Reports
+import Results
 import TestHarness
 import Testing
 
@@ -10,33 +11,45 @@ import Testing
     @Test func `keys are those of the commands, and what is not known is null`() throws {
         var status = StatusReport()
         (status.work.jobs.done, status.work.jobs.running) = (3, 1)
-        let data = try JSONText.data(Overview(status, failures: FailureSummary()).work)
+        let data = try JSONText.data(Overview(status, failures: FailureSummary()).json["work"])
         let value = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         #expect(value["eta_seconds"] is NSNull && value["cost_so_far"] is NSNull)
         let jobs = ["pending": 0, "running": 1, "done": 3, "failed": 0, "cancelled": 0, "total": 4, "damaged": 0]
         #expect(value["jobs"] as? [String: Int] == jobs)
     }
 
-    @Test func `an overview has the first batches, those with work left before all others`() {
+    @Test func `an overview has the first batches, those with work left before all others`() throws {
         var status = StatusReport()
         status.batches = (1...250).map { number in
             var batch = BatchStatus()
             (batch.name, batch.jobs.running) = ("\(number)", number == 200 ? 1 : 0)
             return batch
         }
-        let overview = Overview(status, failures: FailureSummary())
-        #expect(overview.batches.prefix(3).map(\.name) == ["200", "1", "2"])
-        #expect(overview.batches.count == 100 && overview.batchCount == 250)
+        let overview: JSONValue = Overview(status, failures: FailureSummary()).json
+        guard case .array(let batches) = overview["batches"] else { throw OperationError("there are no batches") }
+        #expect(batches.prefix(3).map { $0["name"]?.plainText } == ["200", "1", "2"])
+        #expect(batches.count == 100 && overview["batch_count"]?.line == "250")
     }
 
-    @Test func `what a reader has cost is the sum over the nodes`() {
-        let told = [ReaderRow(name: "m", spent: 0.25), ReaderRow(name: "a", spent: 0), ReaderRow(name: "m", spent: 1)]
-        #expect(ReaderRow.sums(of: told) == [ReaderRow(name: "a", spent: 0), ReaderRow(name: "m", spent: 1.25)])
+    @Test func `what a reader has cost is the sum over the nodes`() throws {
+        var status = StatusReport()
+        let told: [(String, Double)] = [("m", 0.25), ("a", 0), ("m", 1)]
+        status.nodes = told.map { name, spent in
+            var (node, reader) = (NodeStatus(), ReaderStatus())
+            (reader.name, reader.spent) = (name, spent)
+            node.readers = [reader]
+            return node
+        }
+        let data = try JSONText.data(Overview(status, failures: FailureSummary()).json["readers"])
+        #expect(String(decoding: data, as: UTF8.self) == #"[{"name":"a","spent":0},{"name":"m","spent":1.25}]"#)
     }
 
     @Test func `failures are grouped by reason, the largest group first, with a few examples`() {
         let jobs = (0..<12).map { number in
-            JobRow(job: "\(number)", source: "/\(number)", batch: "b", reason: number < 8 ? "timeout" : "undecodable")
+            var (job, failure) = (JobLine(), FailureReport())
+            failure.code = number < 8 ? "timeout" : "undecodable"
+            job.failure = failure
+            return job
         }
         let summary = FailureSummary(jobs, total: 20)
         #expect(summary.groups.map(\.reason) == ["timeout", "undecodable"])
@@ -49,8 +62,9 @@ import Testing
         let parts = SnippetPart.parts(of: "a \u{2}<b>\u{3} c\u{2}\u{3}\u{2}d")
         #expect(
             parts == [
-                SnippetPart("a ", isMatch: false), SnippetPart("<b>", isMatch: true), SnippetPart(" c", isMatch: false),
-                SnippetPart("d", isMatch: true),
+                SnippetPart(text: "a ", isMatch: false), SnippetPart(text: "<b>", isMatch: true),
+                SnippetPart(text: " c", isMatch: false),
+                SnippetPart(text: "d", isMatch: true),
             ])
         #expect(SnippetPart.parts(of: "").isEmpty)
     }

@@ -12,7 +12,7 @@ import Testing
         (other.name, other.waits) = ("scan-2", [WaitingStatus()])
         other.waits[0].kind = .jobs
         (status.nodes, status.work.costSoFar) = ([own, other], 22)
-        var metrics = NodeMetrics(status, failures: FailureSummary())
+        var metrics = NodeMetrics(Overview(status, failures: FailureSummary()))
         metrics.recognition = (buckets: [(0.5, 1), (1, 3)], sum: 4.25, count: 4)
         metrics.pages = 7
         return metrics

@@ -31,13 +31,13 @@ struct FixedAnswers: Answers {
         return Overview(status, failures: FailureSummary())
     }
     func metrics() async throws(OperationError) -> NodeMetrics {
-        NodeMetrics(StatusReport(), failures: FailureSummary())
+        NodeMetrics(Overview(StatusReport(), failures: FailureSummary()))
     }
-    func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
+    func batch(_ name: String) async throws(OperationError) -> JSONValue {
         guard name == Self.hostile else {
             throw OperationError("there is no batch \(name)", hint: "see", kind: .notFound)
         }
-        return BatchAnswer(detail, failures: FailureSummary(), confidences: [])
+        return .object([("batch", detail.counts.row)])
     }
     func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
         async throws(OperationError) -> Download
@@ -47,10 +47,8 @@ struct FixedAnswers: Answers {
         maker.finish()
         return Download(pieces: pieces)
     }
-    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer { FilesAnswer() }
-    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
-        ReviewAnswer(jobs: [])
-    }
+    func files(_ question: FilesQuestion) async throws(OperationError) -> JSONValue { .null }
+    func review(_ question: ReviewQuestion) async throws(OperationError) -> JSONValue { .null }
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
         throw OperationError("there is no job \(question.job)", kind: .notFound)
     }
@@ -61,14 +59,10 @@ struct FixedAnswers: Answers {
     func words(_ question: PageQuestion) async throws(OperationError) -> PageWords {
         PageWords(try await page(question), storedText: "")
     }
-    func uploadOptions() async throws(OperationError) -> UploadOptions {
-        UploadOptions(languages: [], defaultLanguage: "eng", qualities: [], defaultQuality: "plain", outputs: [])
-    }
-    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer { SearchAnswer(hits: []) }
+    func uploadOptions() async throws(OperationError) -> JSONValue { .null }
+    func search(_ question: SearchQuestion) async throws(OperationError) -> JSONValue { .null }
     func explain(_ error: any Error) -> OperationError { error as? OperationError ?? OperationError("\(error)") }
-    func node(_ name: String) async throws(OperationError) -> NodeAnswer {
-        NodeAnswer(NodeStatus())
-    }
+    func node(_ name: String) async throws(OperationError) -> NodeStatus { NodeStatus() }
     func change(_ change: Change) async throws(OperationError) -> ChangeAnswer { ChangeAnswer("done", count: 1) }
 }
 

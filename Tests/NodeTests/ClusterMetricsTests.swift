@@ -19,7 +19,7 @@ import Testing
             return node
         }
         #expect(metrics.recent(at: start) == nil)
-        metrics.keep(status, FailureSummary(), at: start)
+        metrics.keep(Overview(status, failures: FailureSummary()), at: start)
         #expect(metrics.recent(at: start + .seconds(seconds)) == nil)
         #expect((metrics.recent(at: start + .seconds(seconds * 0.9)) != nil) == (count > 1))
     }

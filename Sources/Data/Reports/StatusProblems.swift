@@ -24,7 +24,8 @@ package struct StatusProblem: Hashable, Sendable {
 
     var line: String { "! \(text) → \(fix)" }
 
-    var json: JSONValue {
+    /// The problem in `status --json` and in the dashboard.
+    package var json: JSONValue {
         .object([("text", .text(text)), ("cure", .text(fix)), ("nodes", .array(nodes.map { .text($0) }))])
     }
 }

@@ -17,7 +17,7 @@ extension AdminAnswers {
             try await redo(reading, batch: batch, below: below)
         case .retryFailed(let batch, nil): try await retry(JobSelection(batch: batch), onlyFailed: true)
         case .retryFailed(let batch, let reason?):
-            try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
+            try await retry(try await failedJobs(in: batch).filter { $0.failure?.code == reason }.map(\.job))
         case .retryFile(let job): try await retry(try await file(of: job))
         case .cancel(let batch): try await cancel(JobSelection(batch: batch))
         case .cancelFile(let job): try await cancel(try await file(of: job))

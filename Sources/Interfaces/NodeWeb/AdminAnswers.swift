@@ -39,28 +39,26 @@ struct AdminAnswers: Answers {
 
     /// Returns the values for `/metrics`. This node's own are current; those of the cluster may come from a cache.
     func metrics() async throws -> NodeMetrics {
-        var metrics: NodeMetrics
+        var current: Overview
         if let recent = clusterMetrics.recent(at: .now) {
             let node = try await host.status()
-            var status = recent.status
-            status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
-            metrics = NodeMetrics(status, failures: recent.failures)
+            current = recent
+            current.status.nodes = recent.status.nodes.map { $0.id == node.id ? node : $0 }
         } else {
-            let status = try await client.status()
-            let summary = try await failures(status.work.failed)
-            clusterMetrics.keep(status, summary, at: .now)
-            metrics = NodeMetrics(status, failures: summary)
+            current = try await overview()
+            clusterMetrics.keep(current, at: .now)
         }
+        var metrics = NodeMetrics(current)
         (metrics.recognition, metrics.pages) = (host.gauges.recognition, host.gauges.pageCount)
         (metrics.commits, metrics.droppedLogLines) = (host.gauges.commitCount, NodeLog.droppedLines.value)
         return metrics
     }
 
-    func node(_ name: String) async throws -> NodeAnswer {
+    func node(_ name: String) async throws -> NodeStatus {
         guard let node = try await client.status(of: name).nodes.first else {
             throw OperationError("there is no node \(name)", kind: .notFound)
         }
-        return NodeAnswer(node)
+        return node
     }
 
     /// The failures of a batch, or of all batches. They are cached, so that not every poll lists them again.
@@ -82,43 +80,56 @@ struct AdminAnswers: Answers {
         distributions.forget()
     }
 
-    func failedJobs(in batch: String?) async throws -> [JobRow] {
-        try await client.collect(
-            JobQuery(batch: batch, state: .failed, limit: FailureSummary.countedLimit), JobRow.init)
+    func failedJobs(in batch: String?) async throws -> [JobLine] {
+        try await client.collect(JobQuery(batch: batch, state: .failed, limit: FailureSummary.countedLimit)) { $0 }
     }
 
     // MARK: Batches and pages
 
-    func batch(_ name: String) async throws -> BatchAnswer {
+    func batch(_ name: String) async throws -> JSONValue {
         let batches = try await client.batches().batches
         guard let found = batches.first(where: { $0.counts.label == name }) else {
             throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
         }
-        var answer = BatchAnswer(
-            found, failures: try await failures(found.counts.failed, in: name),
-            confidences: try await confidences(found.counts.done, in: name))
+        let failures: FailureSummary = try await failures(found.counts.failed, in: name)
+        // Done jobs by the confidence of their worst page. Cached, so that not every poll asks for them again.
+        let confidences: [UInt64] = try await distributions.value(of: name, with: found.counts.done) {
+            try await client.confidences(of: name)
+        }
+        // Of the cancelled jobs, those that no longer fail the batch.
+        var dismissed: [String]?
         if (1...UInt64(FailureSummary.countedLimit)).contains(found.counts.cancelled) {
             // If they cannot be listed, downloads stay marked as partial.
             let cancelled = JobQuery(batch: name, state: .cancelled)
-            answer.dismissed =
-                (try? await client.collect(cancelled) { $0.part.isWithdrawn ? $0.job : nil })?.count ?? 0
+            dismissed = try? await client.collect(cancelled) { $0.part.isWithdrawn ? $0.job : nil }
         }
-        return answer
+        return .object([
+            ("batch", found.counts.row), ("language", .text(found.language)), ("sink", JSONValue(found.sink)),
+            ("outputs", .array(found.outputs.map(JSONValue.text))), ("created_seconds", .integer(found.createdSeconds)),
+            ("failures", failures.json), ("dismissed", JSONValue(dismissed?.count ?? 0)),
+            ("confidences", .array(confidences.map(JSONValue.unsigned))),
+        ])
     }
 
-    func files(_ question: FilesQuestion) async throws -> FilesAnswer {
+    /// By source in natural order, then by batch. A page before the end may have fewer files than its limit.
+    func files(_ question: FilesQuestion) async throws -> JSONValue {
         let page: FilePage = try await client.files(
             JobQuery(batch: question.batch, state: question.state, limit: question.limit), after: question.after,
             containing: question.text, isNatural: true)
-        var answer = FilesAnswer()
-        answer.files = page.files.map { FileRow($0.job, $0.counts) }
-        if let next = page.next { answer.next = Data(next).base64EncodedString() }
-        // While a submission runs, the files so far are still worth showing.
-        if let gap = page.gap { answer.incompleteReason = gap.message }
-        return answer
+        let files: [JSONValue] = page.files.map { job, counts in
+            .object([
+                ("job", job.row), ("jobs", counts.jobs.row(damaged: counts.damaged)),
+                ("pages", JSONValue(job.part.filePageCount)), ("damage", JSONValue(job.damage)),
+            ])
+        }
+        return .object([
+            ("files", .array(files)), ("next", JSONValue(page.next.map { Data($0).base64EncodedString() })),
+            // While a submission runs, the files so far are still worth showing.
+            ("incomplete_reason", .text(page.gap?.message ?? "")),
+        ])
     }
 
-    func review(_ question: ReviewQuestion) async throws -> ReviewAnswer {
+    func review(_ question: ReviewQuestion) async throws -> JSONValue {
         let confidences = try await client.confidences(of: question.batch, byAccuracy: question.below.isAccuracy)
         // As low a limit as gives enough of them: what is found first is not the worst.
         let wanted = question.offset + question.limit
@@ -128,28 +139,25 @@ struct AdminAnswers: Answers {
             if enough >= wanted { limit.limit = min(limit.limit, Float(step + 1)) }
         }
         var query = JobQuery(batch: question.batch, below: limit, limit: Self.reviewedCount)
-        var found: [JobRow] = try await client.collect(query, JobRow.init)
+        let ranked: @Sendable (JobLine) -> (rank: (Float, String, String), line: JobLine) = { line in
+            let score: Float? = question.below.isAccuracy ? line.accuracy : line.review?.confidence
+            return ((score ?? 0, line.source.text, line.job), line)
+        }
+        var found = try await client.collect(query, ranked)
         // The distribution also counts superseded jobs, which are not listed.
         if found.count < wanted, limit != question.below {
             query.below = question.below
-            found = try await client.collect(query, JobRow.init)
+            found = try await client.collect(query, ranked)
         }
-        let score: KeyPath<JobRow, Float?> = limit.isAccuracy ? \.accuracy : \.confidence
-        found.sort { ($0[keyPath: score] ?? 0, $0.source, $0.job) < ($1[keyPath: score] ?? 0, $1.source, $1.job) }
-        let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
+        found.sort { $0.rank < $1.rank }
+        let worst: [JSONValue] = found.dropFirst(question.offset).prefix(question.limit).map(\.line.row)
         let seen = UInt64(min(question.offset, found.count) + worst.count)
         let isAll: Bool = query.below == question.below && found.count < Self.reviewedCount
         let total = isAll ? 0 : confidences.prefix(Int(question.below.limit.rounded(.up))).reduce(0, +)
-        return ReviewAnswer(
-            jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
-    }
-
-    /// The confidence distribution of a batch. It is cached, so that not every poll asks for it again.
-    private func confidences(_ done: UInt64, in batch: String) async throws -> [UInt64] {
-        if let known = distributions.value(of: batch, with: done, at: .now) { return known }
-        let counts = try await client.confidences(of: batch)
-        distributions.keep(counts, of: batch, with: done, at: .now)
-        return counts
+        return .object([
+            ("jobs", .array(worst)), ("more_count", .unsigned(max(total, UInt64(found.count)) - seen)),
+            ("confidences", .array(confidences.map(JSONValue.unsigned))),
+        ])
     }
 
     func page(_ question: PageQuestion) async throws -> PageAnswer {
@@ -207,34 +215,37 @@ struct AdminAnswers: Answers {
         try await pictures.words(of: try await job(question, withResult: true), page: question.page)
     }
 
-    func uploadOptions() async throws -> UploadOptions {
+    func uploadOptions() async throws -> JSONValue {
         let (languages, qualities) = try await host.installedChoices()
         let facts: NodeFacts = host.facts
-        let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.pdfLayer])
-        return UploadOptions(
-            languages: languages, defaultLanguage: facts.defaultLanguage(for: facts.defaultProfile),
-            qualities: qualities.map(\.rawValue),
-            defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())
+        // The default outputs, and the one that keeps uploads for their searchable PDFs.
+        let outputs: [String] = Set(facts.defaultProfile.outputs + [.pdfLayer]).map(\.rawValue).sorted()
+        return .object([
+            ("languages", .array(languages.map(JSONValue.text))), ("outputs", .array(outputs.map(JSONValue.text))),
+            ("default_language", .text(facts.defaultLanguage(for: facts.defaultProfile))),
+            ("qualities", .array(qualities.map { .text($0.rawValue) })),
+            ("default_quality", .text(facts.defaultProfile.quality.rawValue)),
+        ])
     }
 
-    func search(_ question: SearchQuestion) async throws -> SearchAnswer {
+    func search(_ question: SearchQuestion) async throws -> JSONValue {
         let result: SearchResult = try await client.search(
             question.query, nameVariants: question.isName ? [] : nil, in: question.batch, limit: question.limit)
         if let gap = result.gap, !question.isPartial { throw gap }
-        var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
-        answer.hasMore = result.hasMore
-        answer.incompleteReason = result.gap?.description ?? result.warnings.joined(separator: "; ")
-        (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
-        return answer
-    }
-}
-
-extension FoundPage {
-    fileprivate init(_ hit: SearchHit) {
-        self.init(
-            job: hit.job, source: hit.source, batch: hit.batch, page: max(1, hit.page ?? 1),
-            pages: max(1, hit.pageCount ?? 1), snippet: SnippetPart.parts(of: hit.markedSnippet))
-        (exact, probability) = (hit.isExact, hit.roundedProbability)
-        (line, box, corners) = (hit.line, hit.box, hit.corners)
+        let hits: [JSONValue] = result.hits.map { hit in
+            let members: [(String, JSONValue)] = [
+                ("job", .text(hit.job)), ("source", .text(hit.source)), ("batch", .text(hit.batch)),
+                ("page", JSONValue(max(1, hit.page ?? 1))), ("pages", JSONValue(max(1, hit.pageCount ?? 1))),
+                ("snippet", .array(SnippetPart.parts(of: hit.markedSnippet).map(\.json))),
+                ("corners", .array(hit.corners.map(JSONValue.float))),
+            ]
+            return .object(members + hit.matchFields)
+        }
+        return .object([
+            ("hits", .array(hits)), ("has_more", .bool(result.hasMore)),
+            ("incomplete_reason", .text(result.gap?.description ?? result.warnings.joined(separator: "; "))),
+            ("suggestions", .array(result.suggestions.map(JSONValue.text))),
+            ("suggested_query", JSONValue(result.suggestedQuery)),
+        ])
     }
 }

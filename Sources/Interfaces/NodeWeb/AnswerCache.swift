@@ -39,5 +39,13 @@ final class AnswerCache<Value: Sendable>: Sendable {
         }
     }
 
+    /// The cached answer, or else the one that `make` gives, which is kept.
+    func value(of batch: String?, with count: UInt64, make: () async throws -> Value) async rethrows -> Value {
+        if let known = value(of: batch, with: count, at: .now) { return known }
+        let made: Value = try await make()
+        keep(made, of: batch, with: count, at: .now)
+        return made
+    }
+
     func forget() { entries.withLock { $0 = [:] } }
 }

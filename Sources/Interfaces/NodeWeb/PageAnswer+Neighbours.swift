@@ -28,7 +28,7 @@ extension PageAnswer {
 
     /// Returns the location of a page of this file, or nil if no job has such a page. Valid after `findNeighbours`.
     func location(of page: Int, from job: JobDetail, in batch: BatchID, others: FileParts) -> PageLocation? {
-        if (firstPage...lastPage).contains(page) { return PageLocation(job: self.job.job, page: page) }
+        if (firstPage...lastPage).contains(page) { return PageLocation(job: job.line.job, page: page) }
         let specification = job.specification(in: batch)
         // Whoever submits pages of a file by their numbers has no jobs for the others.
         guard let end = pageCount ?? others.lastPage, page >= 1, page <= end,

@@ -108,11 +108,7 @@ struct PictureSource: Sendable {
         in memory: AnswerCache<Value>, _ job: JobDetail, page: Int?, make: () async throws -> Value
     ) async rethrows -> Value {
         // A changed file or a better result has a higher epoch.
-        let name: String = "\(job.line.job) \(job.line.part.epoch) \(page ?? 0)"
-        if let known = memory.value(of: name, with: 0, at: .now) { return known }
-        let value: Value = try await make()
-        memory.keep(value, of: name, with: 0, at: .now)
-        return value
+        try await memory.value(of: "\(job.line.job) \(job.line.part.epoch) \(page ?? 0)", with: 0, make: make)
     }
 
     /// What a worker makes of one page.

@@ -4,7 +4,7 @@ import ClusterModel
 import Results
 
 /// Numbers of jobs by their state.
-package struct JobCounts: Encodable, Hashable, Sendable {
+package struct JobCounts: Hashable, Sendable {
     /// Excludes `running`.
     package var pending: UInt64 = 0
     package var running: UInt64 = 0

@@ -1,6 +1,7 @@
 // What the web page asks, and what it is told: values that know nothing of how a node comes by them.
 
 import ClusterModel
+import Reports
 import Results
 
 /// Gives what the pages show. Every call may take as long as the cluster needs to answer.
@@ -10,23 +11,24 @@ package protocol Answers: Sendable {
     func overview() async throws -> Overview
     /// Returns the values that this node exposes at `/metrics`.
     func metrics() async throws -> NodeMetrics
-    func batch(_ name: String) async throws -> BatchAnswer
-    func files(_ question: FilesQuestion) async throws -> FilesAnswer
+    func batch(_ name: String) async throws -> JSONValue
+    func files(_ question: FilesQuestion) async throws -> JSONValue
     /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about
     /// `tables`: `csv` is always written for Excel.
     func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
         async throws -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
-    func review(_ question: ReviewQuestion) async throws -> ReviewAnswer
+    func review(_ question: ReviewQuestion) async throws -> JSONValue
     func page(_ question: PageQuestion) async throws -> PageAnswer
     func picture(_ question: PageQuestion) async throws -> Picture
     /// A small picture, for lists.
     func thumbnail(_ question: PageQuestion) async throws -> Picture
     /// Recognises a finished page once more to learn where its words are. Its stored result stays as it is.
     func words(_ question: PageQuestion) async throws -> PageWords
-    func uploadOptions() async throws -> UploadOptions
-    func search(_ question: SearchQuestion) async throws -> SearchAnswer
-    func node(_ name: String) async throws -> NodeAnswer
+    /// The choices that a submission through this node accepts, and what it gets without one.
+    func uploadOptions() async throws -> JSONValue
+    func search(_ question: SearchQuestion) async throws -> JSONValue
+    func node(_ name: String) async throws -> NodeStatus
     func change(_ change: Change) async throws -> ChangeAnswer
 }
 
@@ -76,5 +78,18 @@ package struct ReviewQuestion: Hashable, Sendable {
     package let below: PageThreshold
     /// How many of the least certain are left out, and how many are wanted then.
     package let offset: Int
+    package let limit: Int
+}
+
+/// One page of the table of files: what was submitted, however many jobs each file was split into.
+package struct FilesQuestion: Hashable, Sendable {
+    /// All when nil.
+    package let batch: String?
+    /// What the source must contain, ignoring case.
+    package let text: String
+    /// Selects the files that have a job in this state; `done` those that have no other.
+    package let state: JobQuery.State?
+    /// The `next` of the page before, decoded; empty for the first page.
+    package let after: [UInt8]
     package let limit: Int
 }

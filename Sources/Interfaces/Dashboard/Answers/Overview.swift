@@ -1,161 +1,151 @@
-// The run at a glance. Names of fields are those of `node status --json` (docs/reference/json.md#status).
+// The run at a glance, and its nodes. Keys are those of `node status --json` (docs/reference/json.md#status).
 
+import ClusterModel
 import Reports
+import Results
 
 /// The whole cluster, as one node sees it now.
-package struct Overview: Encodable, Hashable, Sendable {
+package struct Overview: Sendable {
     /// Batches that an overview shows: it is sent at every change.
-    static let batchLimit = 100
+    private static let batchLimit: Int = 100
 
-    package var cluster: String
-    /// Name of the node that answers.
-    package var answeredBy: String
-    package var work: WorkRow
-    /// The problems that need an operator's attention. The name is serialised as a JSON key, so it must not change.
-    package var troubles: [ProblemRow]
-    package var failures: FailureSummary
-    /// The first `batchLimit`, those with work left before the others.
-    package var batches: [BatchRow]
-    package var batchCount: Int
-    package var nodes: [NodeRow]
-    /// Names of the nodes that have left, for as long as the others remember them.
-    package var departed: [String] = []
-    /// By name.
-    package var readers: [ReaderRow]
-}
+    package var status: StatusReport
+    let failures: FailureSummary
 
-/// A fallback engine, as the dashboard shows it.
-package struct ReaderRow: Encodable, Hashable, Sendable {
-    package var name: String
-    /// Dollars; no part of what the machines cost.
-    package var spent: Double
+    package init(_ status: StatusReport, failures: FailureSummary) { (self.status, self.failures) = (status, failures) }
 
-    /// Makes one row for each reader of those that the nodes tell, ordered by name.
-    package static func sums(of rows: [ReaderRow]) -> [ReaderRow] {
-        Dictionary(rows.map { ($0.name, $0.spent) }, uniquingKeysWith: +)
-            .map { ReaderRow(name: $0.key, spent: $0.value) }.sorted { $0.name < $1.name }
+    var json: JSONValue {
+        let batches: [BatchStatus] =
+            status.batches.filter { $0.remaining > 0 } + status.batches.filter { $0.remaining == 0 }
+        let members: [NodeStatus] = status.nodes.filter { $0.state != .left }
+        // The nodes that have left, for as long as the others remember them.
+        let departed: [String] = Set(status.nodes.map(\.name)).subtracting(members.map(\.name)).sorted()
+        return .object([
+            ("cluster", .text(status.cluster.name)), ("answered_by", .text(status.own?.name ?? status.answeredBy)),
+            ("work", work), ("troubles", .array((status.problems + warnings).map(\.json))), ("failures", failures.json),
+            ("batches", .array(batches.prefix(Self.batchLimit).map(\.row))), ("batch_count", JSONValue(batches.count)),
+            ("nodes", .array(members.map(\.row))), ("departed", .array(departed.map(JSONValue.text))),
+            ("readers", .array(readers)),
+        ])
     }
-}
 
-/// Job counts with their total, as one flat object.
-package struct CountsRow: JobCounting, Encodable, Hashable, Sendable {
-    private enum CodingKeys: CodingKey { case total, damaged }
-
-    package let jobs: JobCounts
-    /// Done although a page, or some of one, is lost; part of `done`.
-    let damaged: UInt64?
-
-    package func encode(to encoder: any Encoder) throws {
-        try jobs.encode(to: encoder)
-        var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(jobs.remaining + jobs.ended, forKey: .total)
-        try container.encode(damaged ?? 0, forKey: .damaged)
+    private var work: JSONValue {
+        let work: WorkStatus = status.work
+        let gap: String? = work.completeness.problem ?? status.batches.lazy.compactMap(\.sinkShortfall).first
+        return .object([
+            ("jobs", work.jobs.row(damaged: work.damaged)), ("files", JSONValue(work.files)),
+            ("pages", JSONValue(work.pages)),
+            ("is_complete", .bool(work.complete)), ("incomplete_reason", .text(gap ?? "")),
+            ("unknown_shards", .unsigned(work.unknownShards)), ("is_paused", .bool(work.clusterPaused)),
+            ("pages_per_second", JSONValue(work.pagesPerSecond)), ("jobs_per_second", JSONValue(work.jobsPerSecond)),
+            ("poor_pages", JSONValue(work.lowConfidencePages)), ("accuracy", JSONValue(work.accuracy)),
+            ("eta_seconds", JSONValue(work.etaSeconds)), ("cost_to_finish", JSONValue(work.costToFinish)),
+            // It grows while nothing else changes: pages need not hear of less than a cent.
+            ("cost_so_far", JSONValue(work.costSoFar.map { ($0 * 100).rounded() / 100 })),
+        ])
     }
-}
 
-package struct WorkRow: Encodable, Hashable, Sendable {
-    package var jobs: CountsRow
-    /// Whether the numbers cover everything that was submitted; if not, why.
-    package var isComplete: Bool
-    package var incompleteReason: String = ""
-    package var unknownShards: UInt64
-    /// The whole cluster is paused.
-    package var isPaused = false
-    /// Submitted files, and pages read so far.
-    @Known package var files: UInt64?
-    @Known package var pages: UInt64?
-    @Known package var pagesPerSecond: Double?
-    @Known package var jobsPerSecond: Double?
-    @Known package var etaSeconds: Double?
-    /// Dollars; nil where no machine has a price.
-    @Known package var costSoFar: Double?
-    @Known package var costToFinish: Double?
-    /// The number of low-confidence pages in all batches. The name is serialised as a JSON key, so it must not change.
-    @Known package var poorPages: UInt64?
-    /// The mean estimated accuracy of the pages, 0...100.
-    @Known package var accuracy: Double?
-}
+    /// The dollars that each fallback engine has cost on all nodes, by name. They are no part of what the machines cost.
+    private var readers: [JSONValue] {
+        Dictionary(status.nodes.flatMap(\.readers).map { ($0.name, $0.spent) }, uniquingKeysWith: +)
+            .sorted { $0.key < $1.key }.map { .object([("name", .text($0.key)), ("spent", .double($0.value))]) }
+    }
 
-/// A problem that needs an operator's attention, with its fix, as the dashboard shows it.
-package struct ProblemRow: Encodable, Hashable, Sendable {
-    package var text: String
-    /// The fix for the problem. The name is serialised as a JSON key, so it must not change.
-    package var cure: String
-    package var nodes: [String]
-}
-
-package struct BatchRow: Encodable, Hashable, Sendable {
-    package var name: String
-    package var jobs: CountsRow
-    /// The number of low-confidence pages in the batch. The name is serialised as a JSON key, so it must not change.
-    @Known package var poorPages: UInt64?
-    /// As in `WorkRow`.
-    @Known package var files: UInt64?
-    @Known package var pages: UInt64?
-    @Known package var accuracy: Double?
-    package var incompleteReason = ""
-}
-
-/// One member.
-package struct NodeRow: Encodable, Hashable, Sendable {
-    package var name: String
-    package var id: String
-    /// alive, suspect, draining, left or dead.
-    package var state: String
-    /// A dead node that was stopped on purpose.
-    package var isStopped = false
-    package var isPaused = false
-    @Known package var zone: String?
-    @Known package var workers: UInt64?
-    @Known package var busy: UInt64?
-    @Known package var pending: UInt64?
-    @Known package var jobsPerSecond: Double?
-    @Known package var pagesPerSecond: Double?
-    @Known package var stolenIn: UInt64?
-    @Known package var stolenOut: UInt64?
-    /// Seconds until the deadline of a drain that is under way, and why it drains.
-    @Known package var drainDeadline: Double?
-    @Known package var drainReason: String?
-    @Known package var cloudNotice: String?
-    /// Seconds since somebody has heard of one that is silent; whole minutes after the first.
-    @Known package var ageSeconds: Double?
-    package var slots: [SlotRow] = []
-}
-
-/// One worker.
-package struct SlotRow: Encodable, Hashable, Sendable {
-    /// starting, idle, busy, recycling or backing-off.
-    package var state: String
-    @Known package var language: String?
-    /// Whole seconds, so that an overview in which nothing else has changed is the same.
-    @Known package var runningSeconds: Int?
-}
-
-/// Everything that a node tells about itself.
-package struct NodeAnswer: Encodable, Hashable, Sendable {
-    package struct Fact: Encodable, Hashable, Sendable {
-        package var name: String
-        package var value: String
-
-        package init(_ name: String, _ value: String) {
-            self.name = name
-            self.value = value
+    /// Problem rows for under-replicated shards and divergent jobs, which `node status` shows among its statistics.
+    private var warnings: [StatusProblem] {
+        var warnings: [StatusProblem] = []
+        if let shards = status.cluster.underReplicatedShards, shards > 0 {
+            warnings.append(
+                StatusProblem(
+                    text:
+                        "\(HumanText.count(shards)) of \(HumanText.count(status.cluster.shards)) shards under-replicated",
+                    fix: "replication is in progress: do not remove any machine until it finishes"))
         }
+        if let jobs = status.work.divergent, jobs > 0 {
+            warnings.append(
+                StatusProblem(
+                    text: "two nodes produced different results for \(HumanText.count(jobs, "file"))",
+                    fix: "`node verify` shows which nodes disagree, and why"))
+        }
+        return warnings
     }
-
-    package var node: NodeRow
-    /// In the order in which they are shown.
-    package var facts: [Fact]
-    package var workers: [WorkerRow]
 }
 
-/// What one worker reads now.
-package struct WorkerRow: Encodable, Hashable, Sendable {
-    /// As in `SlotRow`.
-    package var state: String
-    @Known package var language: String?
-    @Known package var runningSeconds: Double?
-    /// 32 hexadecimal digits.
-    @Known package var job: String?
-    @Known package var source: String?
+extension BatchStatus {
+    /// Why a batch whose jobs have all ended has not finished.
+    fileprivate var sinkShortfall: String? {
+        guard jobs.remaining == 0 else { return nil }
+        return sinkProblem ?? (undelivered > 0 ? "some results are not in their sink yet" : nil)
+    }
+}
+
+extension NodeStatus {
+    /// One member in a list.
+    fileprivate var row: JSONValue {
+        // Seconds since somebody has heard of one that is silent; whole minutes after the first.
+        let silence: Double? = [.suspect, .dead].contains(state) ? ageSeconds : nil
+        let age: Double? = silence.map { $0 < 60 ? $0.rounded() : ($0 / 60).rounded() * 60 }
+        // Whole seconds, so that an overview in which nothing else has changed is the same.
+        let slots: [JSONValue] = slots.map { slot in
+            .object(slot.members(seconds: JSONValue(slot.runningSeconds.flatMap { Int(exactly: $0.rounded()) })))
+        }
+        return .object([
+            ("name", .text(name)), ("id", .text(id)), ("state", .text(state.rawValue)), ("zone", JSONValue(zone)),
+            ("is_stopped", .bool(stopped)), ("is_paused", .bool(paused == true)), ("age_seconds", JSONValue(age)),
+            ("workers", JSONValue(workers)), ("busy", JSONValue(busy)), ("pending", JSONValue(pending)),
+            ("jobs_per_second", JSONValue(jobsPerSecond)), ("pages_per_second", JSONValue(pagesPerSecond)),
+            ("stolen_in", JSONValue(stolenIn)), ("stolen_out", JSONValue(stolenOut)),
+            ("drain_deadline", JSONValue(drainDeadline?.rounded())), ("drain_reason", JSONValue(drainReason)),
+            ("cloud_notice", JSONValue(cloudNotice)), ("slots", .array(slots)),
+        ])
+    }
+
+    /// Everything that a node tells about itself, and what each of its workers reads now.
+    var answer: JSONValue {
+        let workers: [JSONValue] = slots.map { slot in
+            let job: [(String, JSONValue)] = [("job", JSONValue(slot.job)), ("source", JSONValue(slot.source?.text))]
+            return .object(slot.members(seconds: JSONValue(slot.runningSeconds)) + job)
+        }
+        let known: [JSONValue] = facts.compactMap { name, text in
+            text?.isEmpty == false ? .object([("name", .text(name)), ("value", JSONValue(text))]) : nil
+        }
+        return .object([("node", row), ("facts", .array(known)), ("workers", .array(workers))])
+    }
+
+    /// In the order in which they are shown.
+    private var facts: [(String, String?)] {
+        let known: [(String, String?)] = [
+            ("Address", address), ("Version", version),
+            ("Uptime", uptimeSeconds.map(HumanText.duration)),
+            ("Engine", engine), ("Engine mode", engineMode),
+            ("Languages", languages.joined(separator: ", ")),
+            ("Sandbox", sandbox), ("Memory", rssBytes.map(HumanText.bytes)),
+            ("Data directory", dataDir),
+            ("Free disk", diskFreeBytes.map { "\(HumanText.bytes($0)) of \(HumanText.bytes(diskBytes))" }),
+            ("Ledger", ledgerProblem),
+            ("Done since startup", done.map(HumanText.count)),
+            ("Failed since startup", failed.map(HumanText.count)),
+            ("Images fetched", fetchedImages.map(HumanText.count)),
+            ("Replication backlog", outbox.map(HumanText.count)),
+            ("Primary shards", shardsPrimary.map(HumanText.count)),
+            ("Total shards", shardsHeld.map(HumanText.count)),
+            ("Waiting for images", waitingShare.map(HumanText.percent)),
+            ("Cost so far", costSoFar.map { "$" + HumanText.amount($0) }),
+        ]
+        let engines: [(String, String?)] = readers.map { reader in
+            let cost = reader.spent > 0 ? "; $\(HumanText.amount(reader.spent)) total" : ""
+            return ("Fallback engine \(reader.name)", "\(HumanText.count(reader.pages)) read since startup\(cost)")
+        }
+        let reasons: [(String, String?)] = [
+            ("Dropped datagrams", StatusReport.droppedText(self)),
+            ("Refused connections", StatusReport.refusedText(self)),
+        ]
+        return known + engines + reasons
+    }
+}
+
+extension SlotStatus {
+    fileprivate func members(seconds: JSONValue) -> [(String, JSONValue)] {
+        [("state", .text(state)), ("language", JSONValue(language)), ("running_seconds", seconds)]
+    }
 }

@@ -1,7 +1,9 @@
 // A page and its text.
 
-package struct PageAnswer: Encodable, Hashable, Sendable {
-    package var job: JobRow
+import Results
+
+package struct PageAnswer: Encodable, Sendable {
+    package var job: JSONValue
     package var outcome: String
     package var language: String
     /// Numbers as in the whole file, from 1.

@@ -81,7 +81,7 @@ struct Exposition {
 extension Exposition {
     /// All metrics of a node.
     init(_ metrics: NodeMetrics) {
-        let node: NodeStatus = metrics.status.own ?? NodeStatus()
+        let node: NodeStatus = metrics.overview.status.own ?? NodeStatus()
         add(
             "ocr_build_info", "Version of the node and of its engine.",
             facts: [("version", node.version), ("engine", node.engine ?? "")])
@@ -126,7 +126,7 @@ extension Exposition {
     }
 
     private mutating func addCluster(_ node: NodeStatus, _ metrics: NodeMetrics) {
-        let work: WorkStatus = metrics.status.work
+        let work: WorkStatus = metrics.overview.status.work
         let jobs: [(name: String, count: UInt64)] = [
             ("pending", work.pending), ("running", work.running), ("done", work.done), ("failed", work.failed),
             ("cancelled", work.cancelled),
@@ -138,14 +138,14 @@ extension Exposition {
         add("ocr_cluster_missing_jobs", .gauge, "Accepted jobs that are on no node.", work.completeness.missing)
         add(
             "ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason",
-            metrics.failures.groups.map { ($0.reason, $0.count) })
+            metrics.overview.failures.groups.map { ($0.reason, $0.count) })
         add(
             "ocr_cluster_cost_dollars_total", .counter, "Cost of all machines so far, including those that have left.",
             work.costSoFar)
-        addMembers(metrics.status.nodes)
+        addMembers(metrics.overview.status.nodes)
         add(
             "ocr_shards_under_replicated", .gauge, "Under-replicated shards, as this node sees them.",
-            metrics.status.cluster.underReplicatedShards ?? 0)
+            metrics.overview.status.cluster.underReplicatedShards ?? 0)
         add("ocr_outbox_records", .gauge, "Replication backlog of this node, in records.", node.outbox ?? 0)
         add(
             "ocr_gossip_dropped_total", .counter, "Datagrams that this node dropped.", by: "reason",

@@ -4,6 +4,7 @@ import ClusterModel
 import FoundationEssentials
 import NIOCore
 import Reports
+import Results
 import ServiceLifecycle
 import Synchronization
 
@@ -12,8 +13,12 @@ import Synchronization
 final class OverviewFeed: Service {
     /// An overview with the curve, as pages get it.
     private struct Document: Encodable, Equatable {
-        let overview: Overview
+        let overview: JSONValue
         let rate: [RateHistory.Point]
+
+        static func == (one: Document, other: Document) -> Bool {
+            one.rate == other.rate && one.overview.bytes == other.overview.bytes
+        }
     }
 
     private struct State {
@@ -110,15 +115,15 @@ final class OverviewFeed: Service {
     /// Polls the cluster now and returns the overview as JSON. Followers get it too if it has changed, or if they have
     /// had nothing for `signInterval`.
     func poll() async throws -> ByteBuffer {
-        let overview = try await answers.overview()
+        let overview: Overview = try await answers.overview()
+        let (work, shown): (WorkStatus, JSONValue) = (overview.status.work, overview.json)
         let now = ContinuousClock.now
         let (document, known) = state.withLock { state in
             state.polledAt = now
-            if overview.work.unknownShards == 0 {
-                state.history.note(
-                    done: overview.work.jobs.done, pages: overview.work.pages, at: Int64(Date().timeIntervalSince1970))
+            if work.unknownShards == 0 {
+                state.history.note(done: work.done, pages: work.pages, at: Int64(Date().timeIntervalSince1970))
             }
-            return (Document(overview: overview, rate: state.history.points), state.newest)
+            return (Document(overview: shown, rate: state.history.points), state.newest)
         }
         let isNew = document != known?.document
         // While nothing changes it is not written again: that costs more than all the rest.
@@ -163,6 +168,24 @@ enum JSONText {
             positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
         do { return try encoder.encode(value) } catch {
             throw OperationError("the answer cannot be written as JSON: \(error)", kind: .unavailable)
+        }
+    }
+}
+
+extension JSONValue: Encodable {
+    /// Lets a value be a part of what `JSONText` writes.
+    package func encode(to encoder: any Encoder) throws {
+        var container: any SingleValueEncodingContainer = encoder.singleValueContainer()
+        switch self {
+        case .null: try container.encodeNil()
+        case .bool(let value): try container.encode(value)
+        case .integer(let value): try container.encode(value)
+        case .unsigned(let value): try container.encode(value)
+        case .double(let value): try container.encode(value)
+        case .float(let value): try container.encode(value)
+        case .text(let value): try container.encode(value)
+        case .array(let values): try container.encode(values)
+        case .object(let members): try container.encode(Dictionary(members) { $1 })
         }
     }
 }

@@ -90,7 +90,7 @@ struct Routes: Sendable {
             Self.get("/api/overview") { _ in Response(Array(buffer: try await feed.poll()), type: "application/json") },
             Self.get("/api/events") { _ in try await events() },
             Self.get("/api/batch", [name]) { try Self.json(await answers.batch($0.text("name") ?? "")) },
-            Self.get("/api/node", [name]) { try Self.json(await answers.node($0.text("name") ?? "")) },
+            Self.get("/api/node", [name]) { try Self.json(await answers.node($0.text("name") ?? "").answer) },
             Self.get("/api/files", files) { try Self.json(await answers.files(Self.files(of: $0))) },
             Self.get("/api/export", download) { try await export($0) },
             Self.get("/api/review", review) { call in
