@@ -131,10 +131,10 @@ import Wire
         response.cluster = "ocr"
         response.through = "10.0.0.1:7400"
         response.members = 5
-        #expect(JoinText.text(JoinResult(response)) == "joined cluster ocr through 10.0.0.1:7400: 5 members")
-        #expect(JoinText.json(JoinResult(response)).line == #"{"cluster":"ocr","through":"10.0.0.1:7400","members":5}"#)
+        #expect(JoinResult(response).text == "joined cluster ocr through 10.0.0.1:7400: 5 members")
+        #expect(JoinResult(response).json.line == #"{"cluster":"ocr","through":"10.0.0.1:7400","members":5}"#)
         response.members = 1
-        #expect(JoinText.text(JoinResult(response)).hasSuffix(": 1 member"))
+        #expect(JoinResult(response).text.hasSuffix(": 1 member"))
     }
 }
 

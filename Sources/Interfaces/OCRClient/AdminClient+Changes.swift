@@ -21,24 +21,17 @@ package struct JobSelection: Sendable {
 
 /// How many jobs a change has reached.
 package struct ChangeResult: Sendable {
-    package fileprivate(set) var count: UInt64
-    package let notFound: [String]
-    package let unknownShards: UInt64
-    package let warnings: [String]
-    private let unrecorded: Bool
+    fileprivate var reply = Ocr_V1_CountResponse()
 
-    init(_ message: Ocr_V1_CountResponse) {
-        count = message.count
-        notFound = message.notFound
-        unknownShards = message.unknownShards
-        warnings = message.warnings
-        unrecorded = message.unrecorded
-    }
+    package var count: UInt64 { reply.count }
+    package var notFound: [String] { reply.notFound }
+    package var unknownShards: UInt64 { reply.unknownShards }
+    package var warnings: [String] { reply.warnings }
 
     /// Why the change may not have reached every job, or may not last; nil if it has and will.
     package var gap: OperationError? {
         guard unknownShards > 0 else {
-            guard unrecorded else { return nil }
+            guard reply.unrecorded else { return nil }
             return OperationError(
                 "a sink has not recorded the change", hint: "fix the sink and repeat the command", kind: .incomplete)
         }
@@ -57,7 +50,7 @@ extension AdminClient {
         if let batch = selection.batch { request.batch = batch }
         (request.jobs, request.sources) = (selection.ids, selection.sources.map { Data($0) })
         request.onlyFailed = onlyFailed
-        return ChangeResult(try await stub.retry(request, options: options))
+        return ChangeResult(reply: try await stub.retry(request, options: options))
     }
 
     /// Cancels the pending jobs.
@@ -67,7 +60,7 @@ extension AdminClient {
         var request = Ocr_V1_CancelRequest()
         if let batch = selection.batch { request.batch = batch }
         (request.jobs, request.sources) = (selection.ids, selection.sources.map { Data($0) })
-        return ChangeResult(try await stub.cancel(request, options: options))
+        return ChangeResult(reply: try await stub.cancel(request, options: options))
     }
 
     /// Cancels the failed jobs, so that they no longer fail their batch. They keep their reasons.
@@ -91,13 +84,13 @@ extension AdminClient {
             isChosen($0) && $0.part.isWithdrawn ? $0.job : nil
         }
         let all: [String] = failed + dismissed
-        var total = ChangeResult(Ocr_V1_CountResponse())
+        var total = ChangeResult()
         for start in stride(from: 0, to: all.count, by: Limits.lookupCount) where total.gap == nil {
             var request = Ocr_V1_CancelRequest()
             (request.jobs, request.dismiss) = (Array(all[start...].prefix(Limits.lookupCount)), true)
             let earlier: UInt64 = total.count
-            total = ChangeResult(try await stub.cancel(request, options: options))
-            total.count += earlier
+            total = ChangeResult(reply: try await stub.cancel(request, options: options))
+            total.reply.count += earlier
         }
         guard total.gap != nil || total.count >= failed.count else {
             throw OperationError(
@@ -114,6 +107,6 @@ extension AdminClient {
         var request = Ocr_V1_RelabelRequest()
         if let batch { request.batch = batch }
         (request.language, request.pattern, request.redo) = (language, Data(pattern), redo)
-        return ChangeResult(try await stub.relabel(request, options: options))
+        return ChangeResult(reply: try await stub.relabel(request, options: options))
     }
 }

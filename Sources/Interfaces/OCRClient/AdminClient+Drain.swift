@@ -2,6 +2,7 @@
 
 import ClusterModel
 import GRPCCore
+import Results
 internal import Wire
 
 /// Which nodes to drain, and how. The fields are the flags of `node drain`.
@@ -34,22 +35,41 @@ package struct DrainUpdate: Sendable {
     init(_ reply: Ocr_V1_DrainProgress) { self.reply = reply }
 
     package var phase: String { reply.phase }
-    package var running: UInt64 { reply.running }
-    package var jobsLeft: UInt64 { reply.jobsLeft }
-    package var resultsLeft: UInt64 { reply.resultsLeft }
-    package var outboxLeft: UInt64 { reply.outboxLeft }
-    package var remainingSeconds: Double? { reply.hasRemainingSeconds ? reply.remainingSeconds : nil }
     package var finished: Bool { reply.finished }
     package var safe: Bool { reply.safe }
     package var message: String { reply.message }
     package var exitCode: Int { Int(reply.exitCode) }
-    package var filesLeft: UInt64 { reply.filesLeft }
-    package var files: [SourceReference] { reply.files.map { SourceReference(bytes: Array($0)) } }
-    package var remainingNodes: UInt64 { reply.remainingNodes }
     /// The member of a group that this is about; nil for the drain as a whole.
     package var node: String? { reply.node.isEmpty ? nil : reply.node }
     /// A dry run has found that the drain would be refused.
     package var refused: Bool { reply.refused }
+    private var remainingSeconds: Double? { reply.hasRemainingSeconds ? reply.remainingSeconds : nil }
+
+    /// The phase of one node's drain, and what is left.
+    package var text: String {
+        let left = remainingSeconds != nil ? ", \(HumanText.duration(remainingSeconds)) left" : ""
+        // At first nobody has been asked yet: what is here may well be elsewhere, too.
+        let rest =
+            phase == "announcing"
+            ? "checking replicas on other nodes"
+            : "\(HumanText.count(reply.jobsLeft, "job")) and "
+                + "\(HumanText.count(reply.resultsLeft, "result")) not yet confirmed by other nodes"
+                + (reply.filesLeft > 0 ? ", \(HumanText.count(reply.filesLeft, "file"))" : "")
+        return "\(phase): \(reply.running) running, \(rest)\(left)"
+    }
+
+    /// A line of `drain --json`.
+    package var json: JSONValue {
+        .object([
+            ("phase", .text(phase)), ("running", .unsigned(reply.running)),
+            ("jobs_left", .unsigned(reply.jobsLeft)), ("results_left", .unsigned(reply.resultsLeft)),
+            ("outbox_left", .unsigned(reply.outboxLeft)), ("files_left", .unsigned(reply.filesLeft)),
+            ("files", .array(reply.files.map { .text(SourceReference(bytes: Array($0)).text) })),
+            ("remaining_nodes", .unsigned(reply.remainingNodes)), ("remaining_seconds", JSONValue(remainingSeconds)),
+            ("finished", .bool(finished)), ("safe", .bool(safe)), ("message", .text(message)),
+            ("exit_code", finished ? .unsigned(UInt64(exitCode)) : .null), ("node", JSONValue(node)),
+        ])
+    }
 }
 
 extension AdminClient {

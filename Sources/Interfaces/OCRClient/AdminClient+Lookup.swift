@@ -19,35 +19,31 @@ package struct JobTarget: Sendable {
 /// Everything about one job.
 package struct JobDetail: Sendable {
     package let line: JobLine
-    package let shard: UInt64?
-    /// The nodes that have a replica.
-    package let copies: [String]
-    package let wantedCopies: UInt64?
-    package let node: String?
-    package let failedAttempt: Int?
-    package let lastFailure: FailureReport?
-    package let retrySeconds: Double?
-    package let reused: String?
-    /// The second pass that gave its result.
-    package let secondBatch: String?
     /// A failure if its result is damaged.
     package let record: Result<ExportRecord, any Error>
     private let submitted: JobSpecification
+    /// Without the result, which is in `record`.
+    private var reply: Ocr_V1_JobDetail
 
     init(_ message: Ocr_V1_JobDetail) {
         line = JobLine(message.line)
-        shard = message.hasShard ? message.shard : nil
-        copies = message.copies
-        wantedCopies = message.hasWantedCopies ? message.wantedCopies : nil
-        node = message.hasNode ? message.node : nil
-        failedAttempt = message.hasFailedAttempt ? Int(message.failedAttempt) : nil
-        lastFailure = message.hasLastFailure ? FailureReport(message.lastFailure) : nil
-        retrySeconds = message.hasRetrySeconds ? message.retrySeconds : nil
-        reused = message.hasReused ? message.reused : nil
-        secondBatch = message.hasSecondBatch ? message.secondBatch : nil
         record = Result { try ExportRecord(checking: Ocr_V1_ExportRow(message)) }
         submitted = JobSpecification(message, batch: BatchID(name: message.line.batch))
+        reply = message
+        reply.clearResult()
     }
+
+    package var shard: UInt64? { reply.hasShard ? reply.shard : nil }
+    /// The nodes that have a replica.
+    package var copies: [String] { reply.copies }
+    package var wantedCopies: UInt64? { reply.hasWantedCopies ? reply.wantedCopies : nil }
+    package var node: String? { reply.hasNode ? reply.node : nil }
+    package var failedAttempt: Int? { reply.hasFailedAttempt ? Int(reply.failedAttempt) : nil }
+    package var lastFailure: FailureReport? { reply.hasLastFailure ? FailureReport(reply.lastFailure) : nil }
+    package var retrySeconds: Double? { reply.hasRetrySeconds ? reply.retrySeconds : nil }
+    package var reused: String? { reply.hasReused ? reply.reused : nil }
+    /// The second pass that gave its result.
+    package var secondBatch: String? { reply.hasSecondBatch ? reply.secondBatch : nil }
 
     /// The file as it was submitted, if that is known.
     package var fingerprint: SourceFingerprint? { submitted.fingerprint }

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import Results
 internal import Wire
 
 /// The cluster that a node has joined.
@@ -11,10 +12,18 @@ package struct JoinResult: Sendable {
 
     init(_ reply: Ocr_V1_JoinResponse) { self.reply = reply }
 
-    package var cluster: String { reply.cluster }
-    package var members: UInt64 { reply.members }
-    /// The seed that answered.
-    package var through: String { reply.through }
+    /// For people, with the seed that answered.
+    package var text: String {
+        "joined cluster \(HumanText.printable(reply.cluster)) through \(HumanText.printable(reply.through)): "
+            + HumanText.count(reply.members, "member")
+    }
+
+    /// The same for programs.
+    package var json: JSONValue {
+        .object([
+            ("cluster", .text(reply.cluster)), ("through", .text(reply.through)), ("members", .unsigned(reply.members)),
+        ])
+    }
 }
 
 /// The state after a pause or a resume.

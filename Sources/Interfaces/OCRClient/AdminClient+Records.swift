@@ -39,35 +39,26 @@ package struct RecordQuery: Sendable {
 
 /// A batch at the start of its export.
 package struct ExportHeader: Sendable {
-    package let counts: BatchStatus
-    package let unknownShards: UInt64
-    package let generation: UInt32
-    package let createdSeconds: Int64
-    /// See `ExportFacts.epochSum`. Nil from a node of release 0.4.
-    package let epochSum: UInt64?
-    package let outputs: [String]
-    /// Where the records are, if none follow.
-    package let sink: String?
-    package let undelivered: UInt64
-    /// Why the sink is not proved to have every result; empty if it is.
-    package let sinkLoss: String
-    /// What the sink must hold at least. Without an inventory, that is the number of jobs.
-    package let sinkInventory: SinkInventory
+    private let reply: Ocr_V1_ExportHeader
 
-    init(_ message: Ocr_V1_ExportHeader) {
-        counts = BatchStatus(message.counts)
-        unknownShards = message.unknownShards
-        generation = message.generation
-        createdSeconds = message.createdSeconds
-        epochSum = message.hasEpochs ? message.epochs : nil
-        outputs = message.outputs
-        sink = message.hasSink ? message.sink : nil
-        undelivered = message.unsunk
-        sinkLoss = message.sinkLoss
-        sinkInventory =
-            SinkInventory.decoded(Array(message.sinkInventory))
+    init(_ reply: Ocr_V1_ExportHeader) { self.reply = reply }
+
+    package var counts: BatchStatus { BatchStatus(reply.counts) }
+    package var unknownShards: UInt64 { reply.unknownShards }
+    package var generation: UInt32 { reply.generation }
+    package var createdSeconds: Int64 { reply.createdSeconds }
+    /// See `ExportFacts.epochSum`. Nil from a node of release 0.4.
+    package var epochSum: UInt64? { reply.hasEpochs ? reply.epochs : nil }
+    /// Where the records are, if none follow.
+    package var sink: String? { reply.hasSink ? reply.sink : nil }
+    package var undelivered: UInt64 { reply.unsunk }
+    /// Why the sink is not proved to have every result; empty if it is.
+    package var sinkLoss: String { reply.sinkLoss }
+    /// What the sink must hold at least. Without an inventory, that is the number of jobs.
+    package var sinkInventory: SinkInventory {
+        SinkInventory.decoded(Array(reply.sinkInventory))
             ?? SinkInventory(
-                token: "", generation: 0, jobs: Int(clamping: message.counts.total), checksum: nil, submissions: [])
+                token: "", generation: 0, jobs: Int(clamping: reply.counts.total), checksum: nil, submissions: [])
     }
 }
 
@@ -79,7 +70,6 @@ package protocol NodeRecordConsumer: AnyObject, Sendable {
 }
 
 extension AdminClient {
-
     /// Passes every job of a batch to `consumer`, through a `StalePageFilter`. Throws if the stream breaks off.
     ///
     /// - Returns: the header, if it names a sink from which the caller must read the jobs instead.

@@ -3,6 +3,8 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import Reports
+import Results
 internal import Wire
 
 /// A watch of a folder or a prefix.
@@ -14,20 +16,47 @@ package struct WatchDetail: Sendable {
     package var id: String { reply.id }
     package var batch: String { reply.batch }
     package var source: SourceReference { SourceReference(bytes: Array(reply.source)) }
-    package var language: String { reply.language }
-    package var languageRules: [String] { reply.languageRules.map { String(decoding: $0, as: UTF8.self) } }
-    package var priority: Int { Int(reply.priority) }
-    package var intervalSeconds: Int { Int(reply.intervalSeconds) }
-    package var queueURL: String? { reply.queueURL.isEmpty ? nil : reply.queueURL }
-    package var origin: String { reply.origin }
     package var running: Bool { reply.running }
-    package var createdSeconds: Int64 { reply.createdSeconds }
     /// The node that runs it.
     package var runner: String? { reply.hasRunner ? reply.runner : nil }
     /// Nil if that node has not answered, or has not begun.
     package var progress: WatchProgress? { reply.hasProgress ? WatchProgress(reply.progress) : nil }
     /// Why no node runs it.
     package var reason: String? { reply.reason.isEmpty ? nil : reply.reason }
+
+    package var state: String {
+        if !running { return "stopped" }
+        if runner == nil { return "waiting" }
+        return progress?.error != nil ? "failing" : "running"
+    }
+
+    /// What is wrong, in sentences.
+    package var remarks: [String] {
+        var texts: [String] = [reason, progress?.error, progress?.note].compactMap(\.self)
+        if case let counts = reply.progress, counts.skippedCount > 0 {
+            texts.append("\(HumanText.count(counts.skippedCount)) refused, the last one \(counts.skippedReason)")
+        }
+        return texts
+    }
+
+    /// The watch as `watch ls` and `submit --watch` write it.
+    package var json: JSONValue {
+        func count(_ value: UInt64) -> JSONValue { reply.hasProgress ? .unsigned(value) : .null }
+        let counts: Ocr_V1_WatchProgress = reply.progress
+        return .object([
+            ("id", .text(id)), ("batch", .text(batch)), ("source", .text(source.text)), ("state", .text(state)),
+            ("node", JSONValue(runner)), ("origin", .text(reply.origin)), ("language", .text(reply.language)),
+            ("language_for", .array(reply.languageRules.map { .text(String(decoding: $0, as: UTF8.self)) })),
+            ("priority", .double(Double(reply.priority))),
+            ("interval_seconds", .unsigned(UInt64(reply.intervalSeconds))), ("queue", .nonEmpty(reply.queueURL)),
+            ("created", .text(Date(timeIntervalSince1970: Double(reply.createdSeconds)).formatted(.iso8601))),
+            ("looks", count(counts.looks)), ("last_look_seconds_ago", JSONValue(progress?.secondsSinceScan)),
+            ("new", count(counts.newCount)), ("changed", count(counts.changedCount)),
+            ("known", count(counts.knownCount)), ("skipped", count(counts.skippedCount)),
+            ("unsettled", count(counts.unsettled)), ("messages", count(counts.messageCount)),
+            ("error", JSONValue(reason ?? progress?.error)), ("note", JSONValue(progress?.note)),
+        ])
+    }
 }
 
 /// The counts of a watch since its node took it over.
@@ -41,13 +70,10 @@ package struct WatchProgress: Sendable {
     package var newCount: UInt64 { reply.newCount }
     package var changedCount: UInt64 { reply.changedCount }
     package var knownCount: UInt64 { reply.knownCount }
-    package var skippedCount: UInt64 { reply.skippedCount }
-    package var skippedReason: String { reply.skippedReason }
     /// Files that are still being written.
     package var unsettled: UInt64 { reply.unsettled }
     package var error: String? { reply.error.isEmpty ? nil : reply.error }
     package var note: String? { reply.note.isEmpty ? nil : reply.note }
-    package var messageCount: UInt64 { reply.messageCount }
 }
 
 extension AdminClient {

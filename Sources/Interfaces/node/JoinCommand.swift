@@ -153,21 +153,6 @@ struct JoinCommand: AsyncParsableCommand {
     }
 
     private func report(_ response: JoinResult) {
-        Output.resultLine(json ? JoinText.json(response).line : JoinText.text(response))
-    }
-}
-
-/// What was joined, for people and for programs.
-enum JoinText {
-    static func text(_ response: JoinResult) -> String {
-        "joined cluster \(HumanText.printable(response.cluster)) through \(HumanText.printable(response.through)): "
-            + HumanText.count(response.members, "member")
-    }
-
-    static func json(_ response: JoinResult) -> JSONValue {
-        .object([
-            ("cluster", .text(response.cluster)), ("through", .text(response.through)),
-            ("members", .unsigned(response.members)),
-        ])
+        Output.resultLine(json ? response.json.line : response.text)
     }
 }

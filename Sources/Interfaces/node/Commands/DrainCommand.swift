@@ -120,7 +120,7 @@ struct DrainCall: Sendable {
 
     private func show(_ progress: DrainUpdate, isNew: Bool) {
         if isJSON {
-            Output.resultLine(document(progress).line)
+            Output.resultLine(progress.json.line)
             return
         }
         if let node = progress.node {
@@ -128,30 +128,10 @@ struct DrainCall: Sendable {
         }
         guard !progress.finished else { return }
         guard !drain.isGroup else { return Output.message(HumanText.printable(progress.message)) }
-        let left = progress.remainingSeconds != nil ? ", \(HumanText.duration(progress.remainingSeconds)) left" : ""
-        // At first nobody has been asked yet: what is here may well be elsewhere, too.
-        let rest =
-            progress.phase == "announcing"
-            ? "checking replicas on other nodes"
-            : "\(HumanText.count(progress.jobsLeft, "job")) and "
-                + "\(HumanText.count(progress.resultsLeft, "result")) not yet confirmed by other nodes"
-                + (progress.filesLeft > 0 ? ", \(HumanText.count(progress.filesLeft, "file"))" : "")
-        let text = "\(progress.phase): \(progress.running) running, \(rest)\(left)"
-        if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNew { Output.message(text) }
-    }
-
-    private func document(_ progress: DrainUpdate) -> JSONValue {
-        .object([
-            ("phase", .text(progress.phase)), ("running", .unsigned(progress.running)),
-            ("jobs_left", .unsigned(progress.jobsLeft)), ("results_left", .unsigned(progress.resultsLeft)),
-            ("outbox_left", .unsigned(progress.outboxLeft)), ("files_left", .unsigned(progress.filesLeft)),
-            ("files", .array(progress.files.map { .text($0.text) })),
-            ("remaining_nodes", .unsigned(progress.remainingNodes)),
-            ("remaining_seconds", JSONValue(progress.remainingSeconds)),
-            ("finished", .bool(progress.finished)), ("safe", .bool(progress.safe)),
-            ("message", .text(progress.message)),
-            ("exit_code", progress.finished ? .unsigned(UInt64(progress.exitCode)) : .null),
-            ("node", JSONValue(progress.node)),
-        ])
+        if Terminal.isInteractive(STDERR_FILENO) {
+            Output.draw(progress.text)
+        } else if isNew {
+            Output.message(progress.text)
+        }
     }
 }

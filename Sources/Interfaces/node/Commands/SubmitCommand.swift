@@ -142,7 +142,7 @@ struct SubmitCommand: AsyncParsableCommand {
             let document = JSONValue.object([
                 ("batch", .text(batch)), ("submitted", .unsigned(new + changed)), ("new", .unsigned(new)),
                 ("known", .unsigned(known)), ("changed", .unsigned(changed)), ("skipped", .array([])),
-                ("watches", .array(watches.map(WatchText.json))),
+                ("watches", .array(watches.map(\.json))),
             ])
             return isFinal ? Output.resultLine(document.line) : Output.message(document.line)
         }
@@ -156,7 +156,7 @@ struct SubmitCommand: AsyncParsableCommand {
             Output.resultLine(
                 "watch \(watch.id.prefix(8)) of \(HumanText.printable(watch.source.text)) runs\(node)"
                     + scanNote)
-            for text in WatchText.texts(watch) { Output.message("note: \(HumanText.printable(text))") }
+            for text in watch.remarks { Output.message("note: \(HumanText.printable(text))") }
         }
     }
 

@@ -3,7 +3,6 @@ import ClusterModel
 import Glibc
 import OCRClient
 import Results
-import Synchronization
 import Terminal
 
 /// `node verify`.
@@ -32,17 +31,10 @@ struct VerifyCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let gathered = Mutex(VerifyReport())
         let updates = Throttle(interval: Terminal.isInteractive(STDERR_FILENO) ? .milliseconds(200) : .seconds(10))
-        try await client.withNode { admin in
-            try await admin.verify(sample, of: batch) { event in
-                gathered.withLock { report in
-                    report.take(event)
-                    if updates.isDue(), !report.isComplete { showProgress(report) }
-                }
-            }
+        let report: VerifyReport = try await client.withNode { admin in
+            try await admin.verify(sample, of: batch) { if updates.isDue(), !$0.isComplete { showProgress($0) } }
         }
-        let report: VerifyReport = gathered.withLock { $0 }
         Output.endProgress()
         guard report.isComplete else {
             throw OperationError("the node stopped before the sample was finished", hint: "rerun the command")
@@ -64,7 +56,6 @@ struct VerifyCommand: AsyncParsableCommand {
 
 /// How many jobs are verified: "1%", "0.5%", "200".
 extension SampleSize: ExpressibleByArgument, CustomStringConvertible {
-
     package init?(argument: String) {
         if argument.hasSuffix("%") {
             let number = argument.dropLast().filter { $0 != " " }

@@ -32,12 +32,34 @@ struct WatchListCommand: AsyncParsableCommand {
     func run() async throws {
         let watches = try await client.withNode { try await $0.watches(of: batch) }
         if json {
-            Output.resultLine([("watches", .array(watches.map(WatchText.json)))])
+            Output.resultLine([("watches", .array(watches.map(\.json)))])
         } else if watches.isEmpty {
             Output.message("there are no watches; start one with `node submit --watch`")
         } else {
-            for line in WatchText.lines(watches) { Output.resultLine(line) }
+            for line in Self.lines(watches) { Output.resultLine(line) }
         }
+    }
+
+    private static func lines(_ watches: [WatchDetail]) -> [String] {
+        var table = TextTable([
+            .text("WATCH"), .text("BATCH"), .text("STATE"), .text("NODE"), .number("NEW"), .number("KNOWN"),
+            .number("WAITING"), .text("LAST SCAN"), .text("SOURCE"),
+        ])
+        var remarks: [String] = []
+        for watch in watches {
+            let progress = watch.progress
+            let secondsSinceScan = progress?.secondsSinceScan
+            table.add([
+                String(watch.id.prefix(8)), HumanText.printable(watch.batch), watch.state,
+                HumanText.printable(watch.runner ?? "-"),
+                HumanText.count(progress.map { $0.newCount + $0.changedCount }),
+                HumanText.count(progress?.knownCount), HumanText.count(progress?.unsettled),
+                secondsSinceScan.map { "\(HumanText.duration($0)) ago" } ?? "-",
+                HumanText.printable(watch.source.text),
+            ])
+            for text in watch.remarks { remarks.append("\(watch.id.prefix(8)): \(HumanText.printable(text))") }
+        }
+        return table.lines + (remarks.isEmpty ? [] : [""] + remarks)
     }
 }
 
@@ -76,65 +98,5 @@ struct WatchStopCommand: AsyncParsableCommand {
             }
             if stopped.isEmpty { Output.message("none of them was running") }
         }
-    }
-}
-
-/// Watches as people and programs read them.
-enum WatchText {
-    static func lines(_ watches: [WatchDetail]) -> [String] {
-        var table = TextTable([
-            .text("WATCH"), .text("BATCH"), .text("STATE"), .text("NODE"), .number("NEW"), .number("KNOWN"),
-            .number("WAITING"), .text("LAST SCAN"), .text("SOURCE"),
-        ])
-        var remarks: [String] = []
-        for watch in watches {
-            let progress = watch.progress
-            let secondsSinceScan = progress?.secondsSinceScan
-            table.add([
-                String(watch.id.prefix(8)), HumanText.printable(watch.batch), state(watch),
-                HumanText.printable(watch.runner ?? "-"),
-                HumanText.count(progress.map { $0.newCount + $0.changedCount }),
-                HumanText.count(progress?.knownCount), HumanText.count(progress?.unsettled),
-                secondsSinceScan.map { "\(HumanText.duration($0)) ago" } ?? "-",
-                HumanText.printable(watch.source.text),
-            ])
-            for text in texts(watch) { remarks.append("\(watch.id.prefix(8)): \(HumanText.printable(text))") }
-        }
-        return table.lines + (remarks.isEmpty ? [] : [""] + remarks)
-    }
-
-    private static func state(_ watch: WatchDetail) -> String {
-        if !watch.running { return "stopped" }
-        if watch.runner == nil { return "waiting" }
-        return watch.progress?.error != nil ? "failing" : "running"
-    }
-
-    /// What is wrong, in sentences.
-    static func texts(_ watch: WatchDetail) -> [String] {
-        var texts: [String] = [watch.reason, watch.progress?.error, watch.progress?.note].compactMap(\.self)
-        if let progress = watch.progress, progress.skippedCount > 0 {
-            texts.append("\(HumanText.count(progress.skippedCount)) refused, the last one \(progress.skippedReason)")
-        }
-        return texts
-    }
-
-    static func json(_ watch: WatchDetail) -> JSONValue {
-        let progress = watch.progress
-        return .object([
-            ("id", .text(watch.id)), ("batch", .text(watch.batch)), ("source", .text(watch.source.text)),
-            ("state", .text(state(watch))), ("node", JSONValue(watch.runner)),
-            ("origin", .text(watch.origin)), ("language", .text(watch.language)),
-            ("language_for", .array(watch.languageRules.map { .text($0) })),
-            ("priority", .double(Double(watch.priority))),
-            ("interval_seconds", .unsigned(UInt64(watch.intervalSeconds))),
-            ("queue", JSONValue(watch.queueURL)),
-            ("created", .text(Date(timeIntervalSince1970: Double(watch.createdSeconds)).formatted(.iso8601))),
-            ("looks", JSONValue(progress?.scans)),
-            ("last_look_seconds_ago", JSONValue(progress?.secondsSinceScan)),
-            ("new", JSONValue(progress?.newCount)), ("changed", JSONValue(progress?.changedCount)),
-            ("known", JSONValue(progress?.knownCount)), ("skipped", JSONValue(progress?.skippedCount)),
-            ("unsettled", JSONValue(progress?.unsettled)), ("messages", JSONValue(progress?.messageCount)),
-            ("error", JSONValue(watch.reason ?? progress?.error)), ("note", JSONValue(progress?.note)),
-        ])
     }
 }
