@@ -53,7 +53,7 @@ import Wire
 
     @Test func `the screen shows work, batches, nodes and slots`() {
         #expect(
-            StatusReport(Self.response).screen(width: 120) == """
+            StatusReport(Self.response).screen(ScreenSize(width: 120)) == """
                 scans: 1 of 1 nodes alive, 1,024 shards, replication factor 1
                 ! 7 jobs have failed permanently → `node jobs --outcome failed` shows why; `node retry --failed` requeues them
                 3,400,000 pending, 2 running, 1,200,000 done, 7 failed, 0 cancelled, 4,600,009 total
@@ -76,7 +76,7 @@ import Wire
         var response = Self.response
         #expect(StatusReport(response).json.line.contains(#""files":null,"pages":null,"pages_per_second":null"#))
         (response.work.files, response.work.pagesPerSecond) = (1, 48.2)
-        let screen = StatusReport(response).screen(width: 80)
+        let screen = StatusReport(response).screen(ScreenSize(width: 80))
         #expect(screen.contains("\n1 file in 4,600,009 jobs, – pages done\n"), "\(screen)")
         #expect(screen.contains("26.0 %  48.2 pages/s  12.3 jobs/s  ETA 3 d 4 h\n"), "\(screen)")
     }
@@ -95,7 +95,7 @@ import Wire
 
     @Test func `no line of the screen is wider than the terminal`() {
         for width in [20, 40, 80] {
-            let lines = StatusReport(Self.response).screen(width: width).split(separator: "\n")
+            let lines = StatusReport(Self.response).screen(ScreenSize(width: width)).split(separator: "\n")
             #expect(lines.allSatisfy { $0.count <= width })
         }
     }

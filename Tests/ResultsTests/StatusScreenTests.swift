@@ -72,14 +72,14 @@ import Wire
     @Test func `members of one name are told apart by their ids`() {
         var twins = [Self.node(1), Self.node(2), Self.node(3)]
         twins[1].name = twins[0].name
-        let lines = StatusReport(Self.response(twins)).screen(width: 120).split(separator: "\n")
+        let lines = StatusReport(Self.response(twins)).screen(ScreenSize(width: 120)).split(separator: "\n")
         #expect(lines.count { $0.contains("\(twins[0].name) (0000000") } == 2)
         #expect(lines.contains { $0.hasPrefix("\(twins[2].name) ") && !$0.contains("(") })
     }
 
     @Test func `the web page is that of the node which answers, else of another`() {
         var nodes = [Self.node(1), Self.node(2)]
-        func screen() -> String { StatusReport(Self.response(nodes)).screen(width: 120) }
+        func screen() -> String { StatusReport(Self.response(nodes)).screen(ScreenSize(width: 120)) }
         #expect(!screen().contains("dashboard"))
         nodes[1].webAddress = "http://127.0.0.1:2"
         #expect(screen().hasSuffix("\ndashboard http://127.0.0.1:2 on scan-2\n"), "\(screen())")
@@ -89,7 +89,7 @@ import Wire
 
     @Test func `five members in all states`() {
         #expect(
-            StatusReport(Self.five).screen(width: 120) == """
+            StatusReport(Self.five).screen(ScreenSize(width: 120)) == """
                 ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards, replication factor 3
                 ! gone\u{FFFD}[31m is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
                 10 pending, 0 running, 0 done, 0 failed, 0 cancelled, 0 total
@@ -107,7 +107,8 @@ import Wire
     }
 
     @Test func `sixty members: those with a problem first, the rest summed up`() {
-        let lines = StatusReport(Self.sixty).screen(width: 120).split(separator: "\n", omittingEmptySubsequences: false)
+        let lines = StatusReport(Self.sixty).screen(ScreenSize(width: 120)).split(
+            separator: "\n", omittingEmptySubsequences: false)
         #expect(
             lines.prefix(11).joined(separator: "\n") == """
                 ocr: 57 of 60 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left
@@ -137,7 +138,7 @@ import Wire
             node.ageSeconds = age
             return node
         }
-        let screen = StatusReport(Self.response(dead + (1...4).map { Self.node($0) })).screen(width: 120)
+        let screen = StatusReport(Self.response(dead + (1...4).map { Self.node($0) })).screen(ScreenSize(width: 120))
         let rows = screen.split(separator: "\n").filter { $0.hasPrefix("scan-") }
         #expect(rows.map { $0.contains("alive") } == [true, true, true, true] + repeatElement(false, count: deadRows))
         #expect(screen.contains(deadRows == 0 ? "and 50 dead nodes that were replaced" : "and 14 more: 14 dead"))
@@ -165,7 +166,7 @@ import Wire
     }
 
     @Test func `a narrow screen loses columns, never states and notes`() {
-        let screen = StatusReport(Self.five).screen(width: 70)
+        let screen = StatusReport(Self.five).screen(ScreenSize(width: 70))
         for word in ["SUSPECT", "DEAD", "left", "draining", "udp blocked", "paused, stops within 42 s"] {
             #expect(screen.contains(word), "\(word)")
         }
@@ -174,14 +175,14 @@ import Wire
 
     @Test func `a fix is never cut off, and names the program as it was called`() {
         let report = StatusReport(Self.five)
-        #expect(report.screen(width: 40).contains("\n  → restart the node, or terminate the\n  machine\n"))
+        #expect(report.screen(ScreenSize(width: 40)).contains("\n  → restart the node, or terminate the\n  machine\n"))
         let piped = report.screen(ScreenSize(width: 40, hasEdge: false)) { $0.replacing("`node", with: "`ocr-node") }
         #expect(piped.contains("over → restart the node, or terminate the machine\n"))
         #expect(piped.contains("`ocr-node resume`"))
     }
 
     @Test func `colour only repeats what the words say`() {
-        let plain = StatusReport(Self.five).screen(width: 60)
+        let plain = StatusReport(Self.five).screen(ScreenSize(width: 60))
         #expect(!plain.contains("\u{1B}"))
         let coloured = StatusReport(Self.five).screen(ScreenSize(width: 60), usesColor: true)
         #expect(coloured.contains("\u{1B}[31mgone\u{FFFD}[31m"))
@@ -196,7 +197,7 @@ import Wire
         response.nodes[0].waitingSeconds = 61
         response.nodes[0].waitingShare = 0.123
         response.nodes[1].waitingShare = 0.019
-        let screen = StatusReport(response).screen(width: 200)
+        let screen = StatusReport(response).screen(ScreenSize(width: 200))
         #expect(screen.contains("20 done (3 reused), "))
         #expect(screen.contains("12.3 % waiting for images"))
         #expect(!screen.contains("1.9 %"))
@@ -208,17 +209,17 @@ import Wire
         #expect(json.contains(#""reused":null,"waiting_seconds":null,"waiting_share":0.019"#))
         #expect(json.contains(#""unreachable":null,"reused":3,"#))
         response.nodes = [response.nodes[1]]
-        #expect(StatusReport(response).screen(width: 200).contains("waiting for images 1.9 %"))
+        #expect(StatusReport(response).screen(ScreenSize(width: 200)).contains("waiting for images 1.9 %"))
     }
 
     @Test func `money is shown where a machine has a price`() {
         var response = Self.response([Self.node(1), Self.node(2)])
-        #expect(!StatusReport(response).screen(width: 200).contains("$"))
+        #expect(!StatusReport(response).screen(ScreenSize(width: 200)).contains("$"))
         response.work.pending = 5
         (response.work.costSoFar, response.work.costPerHour) = (12.5, 0.9)
         (response.work.costToFinish, response.work.imagesPerDollar) = (0.25, 1_234.9)
         response.nodes[0].costPerHour = 0.45
-        let screen = StatusReport(response).screen(width: 200)
+        let screen = StatusReport(response).screen(ScreenSize(width: 200))
         #expect(screen.contains("$12.50 so far, $0.9000 per hour, $0.2500 to finish, 1,234 images per dollar\n"))
         let json = StatusReport(response).json.line
         #expect(json.contains(#""cost_per_hour":0.9,"cost_so_far":12.5,"cost_to_finish":0.25"#))
@@ -239,7 +240,8 @@ import Wire
         response.nodes.append(Self.node(2))
         response.nodes[1].readers = [reader]
         #expect(
-            StatusReport(response).screen(width: 200).contains("\nfallback engine qwen: 2,408 pages, $0.5000 spent\n"))
+            StatusReport(response).screen(ScreenSize(width: 200)).contains(
+                "\nfallback engine qwen: 2,408 pages, $0.5000 spent\n"))
     }
 
     @Test func `JSON has what is known, and null for the rest`() {

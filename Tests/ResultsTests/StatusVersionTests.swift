@@ -14,7 +14,7 @@ import Wire
             node.version = member.version
             return node
         }
-        let screen = StatusReport(StatusScreenTests.response(nodes)).screen(width: 120)
+        let screen = StatusReport(StatusScreenTests.response(nodes)).screen(ScreenSize(width: 120))
         return String(screen.split(separator: "\n").last ?? "")
     }
 

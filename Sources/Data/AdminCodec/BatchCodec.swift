@@ -112,7 +112,7 @@ extension WaitProgress {
         completeness = CompletenessReport(message.completeness)
         stalled = message.stalled
         nodeProblems = message.nodeProblems
-        unproved = message.hasUnproved ? EvidenceReport(message.unproved) : nil
+        unproved = message.hasUnproved ? message.unproved.value : nil
     }
 }
 

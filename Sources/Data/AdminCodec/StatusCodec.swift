@@ -194,16 +194,6 @@ extension ClaimReport {
         claim = message.claim
         batch = message.batch.isEmpty ? nil : message.batch
         proved = message.proved
-        evidence = message.evidence.map { EvidenceReport($0) }
-    }
-}
-
-extension EvidenceReport {
-    package init(_ message: Ocr_V1_FindingMessage) {
-        self.init()
-        subject = message.subject
-        state = message.value.state
-        detail = message.detail
-        isFinal = message.isFinal
+        evidence = message.evidence.map { ($0.subject, $0.value) }
     }
 }

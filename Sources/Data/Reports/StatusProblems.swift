@@ -41,14 +41,14 @@ extension StatusReport {
 
     /// All problems of the cluster, the most serious first.
     package var problems: [StatusProblem] {
-        let groups: [[StatusProblem]] = [
-            batchProblems, pause, disks, healthProblems, Self.machineProblems(on: present),
+        let groups: [[StatusProblem?]] = [
+            batchProblems, [pause], disks, healthProblems, Self.machineProblems(on: present),
             Self.failingMachines(on: present),
             Self.mixedModels(on: present),
-            fillingDisks, absences, unanswered,
-            languages, options, readers, origins, network, settings, failures,
+            fillingDisks, [absences, unanswered],
+            languages, options, readers, origins, network, [settings, failures],
         ]
-        return groups.flatMap { $0 }
+        return groups.joined().compactMap(\.self)
     }
 
     /// Why no node can run jobs of a language and profile, whatever other jobs wait for; nil if none is known to wait.
@@ -88,8 +88,8 @@ extension StatusReport {
         return names.prefix(nameCount).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
 
-    private static func count(_ jobs: UInt64, hasMore: Bool = false) -> String {
-        "\(HumanText.count(jobs))\(hasMore ? " or more" : "") \(jobs == 1 && !hasMore ? "job waits" : "jobs wait")"
+    private static func count(_ wait: WaitingStatus) -> String {
+        "\(HumanText.count(wait.jobs))\(wait.more ? " or more" : "") \(wait.jobs == 1 && !wait.more ? "job waits" : "jobs wait")"
     }
 
     // MARK: Nodes
@@ -124,81 +124,66 @@ extension StatusReport {
         }
     }
 
-    private var absences: [StatusProblem] {
+    private var absences: StatusProblem? {
         // A node that was stopped on purpose is a problem only while its data is needed.
         let dead = Self.names(nodes.filter { $0.state == .dead && !($0.stopped && work.complete) })
-        guard !dead.isEmpty else { return [] }
+        guard !dead.isEmpty else { return nil }
         let isSafe = work.complete
-        return [
-            StatusProblem(
-                text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
-                    + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
-                fix: isSafe
-                    ? "restart the node, or terminate the machine"
-                    : "restart the node: it may hold the only replica of some data", nodes: dead)
-        ]
+        return StatusProblem(
+            text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
+                + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
+            fix: isSafe
+                ? "restart the node, or terminate the machine"
+                : "restart the node: it may hold the only replica of some data", nodes: dead)
     }
 
-    private var unanswered: [StatusProblem] {
+    private var unanswered: StatusProblem? {
         guard !work.complete, work.unknownShards > 0, !nodes.contains(where: { $0.state == .dead }) else {
-            return []
+            return nil
         }
-        return [
-            StatusProblem(
-                text: "\(HumanText.count(work.unknownShards, "shard")) did not respond: their jobs are not counted",
-                fix: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
-        ]
+        return StatusProblem(
+            text: "\(HumanText.count(work.unknownShards, "shard")) did not respond: their jobs are not counted",
+            fix: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
     }
 
     // MARK: What waits
 
-    private var pause: [StatusProblem] {
-        guard work.clusterPaused else { return [] }
-        return [StatusProblem(text: "the cluster is paused: no jobs start", fix: "run `node resume --cluster`")]
+    private var pause: StatusProblem? {
+        guard work.clusterPaused else { return nil }
+        return StatusProblem(text: "the cluster is paused: no jobs start", fix: "run `node resume --cluster`")
     }
 
-    private struct Wait: Hashable {
-        let what: String
-        let isBest: Bool
-    }
-
-    private func waits(_ kind: WaitingStatus.Kind) -> [(
-        wait: Wait, jobs: UInt64, hasMore: Bool, longest: WaitingStatus
-    )] {
-        var found: [Wait: (jobs: UInt64, hasMore: Bool, longest: WaitingStatus)] = [:]
-        for waiting in present.flatMap(\.waits) where waiting.kind == kind {
-            let wait = Wait(what: waiting.what, isBest: waiting.best)
-            let before = found[wait] ?? (0, false, waiting)
-            found[wait] = (
-                before.jobs.addingReportingOverflow(waiting.jobs).partialValue, before.hasMore || waiting.more,
-                before.longest.seconds >= waiting.seconds ? before.longest : waiting
-            )
+    /// What jobs wait for on all nodes together, the most jobs first. Each has the time and reason of its longest wait.
+    private func waits(_ kind: WaitingStatus.Kind) -> [WaitingStatus] {
+        let all: [WaitingStatus] = present.flatMap(\.waits).filter { $0.kind == kind }
+        let sums = Dictionary(all.map { ([$0.what, String($0.best)], $0) }) { one, other in
+            var sum: WaitingStatus = one.seconds >= other.seconds ? one : other
+            (sum.jobs, sum.more) = (one.jobs &+ other.jobs, one.more || other.more)
+            return sum
         }
-        return found.sorted { ($0.value.jobs, $1.key.what) > ($1.value.jobs, $0.key.what) }.map {
-            ($0.key, $0.value.jobs, $0.value.hasMore, $0.value.longest)
-        }
+        return sums.values.sorted { ($0.jobs, $1.what) > ($1.jobs, $0.what) }
     }
 
     /// Languages that no node has. A language that some nodes have is no problem, because its jobs go to them.
     private var languages: [StatusProblem] {
         waits(.language).compactMap { found in
-            let names = found.wait.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
+            let names = found.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
             let hasReader = present.contains { node in
                 !node.waits.contains {
-                    $0.kind == .language && $0.what == found.wait.what && $0.best == found.wait.isBest
+                    $0.kind == .language && $0.what == found.what && $0.best == found.best
                 }
-                    && (found.wait.isBest || names.allSatisfy { node.languages.contains($0) })
+                    && (found.best || names.allSatisfy { node.languages.contains($0) })
             }
             let isSupport = names == ["osd"]
-            let lackingCount = present.count { node in node.waits.contains { $0.what == found.wait.what } }
+            let lackingCount = present.count { node in node.waits.contains { $0.what == found.what } }
             // A broken model is a problem of its own, with another fix.
             guard !hasReader, !isSupport || lackingCount == present.count, Self.machineObstacle(on: present) == nil
             else { return nil }
-            let models = found.wait.isBest ? " (tessdata_best)" : ""
+            let models = found.best ? " (tessdata_best)" : ""
             return StatusProblem(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
-                    + "\(HumanText.printable(found.wait.what))\(models)",
-                fix: AdaptedModel.all(in: found.wait.what).isEmpty
+                text: "\(Self.count(found)): no node has the language "
+                    + "\(HumanText.printable(found.what))\(models)",
+                fix: AdaptedModel.all(in: found.what).isEmpty
                     ? "install it on any node (`node doctor` shows the command)"
                     : "submit again from a machine that has this version of the model, to a node of release 0.4 or later",
                 outlook: Self.resuming)
@@ -214,17 +199,17 @@ extension StatusReport {
     /// Options of a later release that nodes do not know, and the line model if no node has it.
     private var options: [StatusProblem] {
         waits(.option).compactMap { found in
-            if let model = WaitingStatus.lineModel(for: found.wait.what) {
+            if let model = WaitingStatus.lineModel(for: found.what) {
                 guard !present.contains(where: { $0.has(lineModel: model) }) else { return nil }
                 let purpose: String = model == Profile.lineModel ? "--quality best" : model
                 return StatusProblem(
                     text:
-                        "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for \(purpose)",
+                        "\(Self.count(found)): no node has a working line model for \(purpose)",
                     fix: "run `node models install \(model)` on any node", outlook: Self.resuming)
             }
             return StatusProblem(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "
-                    + HumanText.printable(found.wait.what),
+                text: "\(Self.count(found)) for a node that knows the option "
+                    + HumanText.printable(found.what),
                 fix: "newer nodes take them; upgrade the others (docs/operating/upgrades.md)")
         }
     }
@@ -232,11 +217,11 @@ extension StatusReport {
     /// Fallback engines that jobs wait for, and that no node has or that are unavailable.
     private var readers: [StatusProblem] {
         waits(.reader).compactMap { found in
-            let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
-            guard let problem = Self.problem(ofReader: found.wait.what, on: present) else { return nil }
-            let name = HumanText.printable(found.wait.what)
+            let known = present.flatMap(\.readers).filter { $0.name == found.what }
+            guard let problem = Self.problem(ofReader: found.what, on: present) else { return nil }
+            let name = HumanText.printable(found.what)
             return StatusProblem(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the fallback engine \(name): \(problem)",
+                text: "\(Self.count(found)) for the fallback engine \(name): \(problem)",
                 fix: known.isEmpty
                     ? "run `node readers install` or configure [readers.\(name)] on any node; Tesseract's text is available meanwhile"
                     : "they resume when the engine recovers; `node cancel --batch NAME` cancels them")
@@ -246,13 +231,13 @@ extension StatusReport {
     /// Origins of files, such as servers and mounted folders, that jobs have waited for at least `shortWait`.
     private var origins: [StatusProblem] {
         waits(.origin).compactMap { found in
-            guard found.longest.seconds >= Self.shortWait else { return nil }
+            guard found.seconds >= Self.shortWait else { return nil }
             let reason =
-                found.longest.reason.isEmpty ? "it is not responding" : HumanText.printable(found.longest.reason)
+                found.reason.isEmpty ? "it is not responding" : HumanText.printable(found.reason)
             return StatusProblem(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for files from "
-                    + "\(HumanText.printable(found.wait.what)): \(reason)",
-                fix: (found.wait.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
+                text: "\(Self.count(found)) for files from "
+                    + "\(HumanText.printable(found.what)): \(reason)",
+                fix: (found.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
                     + "; `node cancel --batch NAME` cancels them")
         }
     }
@@ -291,32 +276,27 @@ extension StatusReport {
     }
 
     /// Nodes that would keep another number of copies than most.
-    private var settings: [StatusProblem] {
+    private var settings: StatusProblem? {
         let known = present.filter { $0.replicas != nil }
-        var counts: [UInt64: Int] = [:]
-        for replicas in known.compactMap(\.replicas) { counts[replicas, default: 0] += 1 }
+        let counts: [UInt64: Int] = Dictionary(known.compactMap(\.replicas).map { ($0, 1) }, uniquingKeysWith: +)
         guard counts.count > 1, let usual = counts.max(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key else {
-            return []
+            return nil
         }
         let others = known.filter { $0.replicas != usual }
-        return [
-            StatusProblem(
-                text:
-                    "\(Self.listed(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
-                    + "than the other nodes (\(usual))",
-                fix: "set [cluster] replicas to the same value on all nodes, and restart these",
-                nodes: Self.names(others))
-        ]
+        return StatusProblem(
+            text:
+                "\(Self.listed(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
+                + "than the other nodes (\(usual))",
+            fix: "set [cluster] replicas to the same value on all nodes, and restart these",
+            nodes: Self.names(others))
     }
 
-    private var failures: [StatusProblem] {
-        guard work.failed > 0 else { return [] }
+    private var failures: StatusProblem? {
+        guard work.failed > 0 else { return nil }
         let count = work.failed
-        return [
-            StatusProblem(
-                text: "\(HumanText.count(count, "job has", "jobs have")) failed permanently",
-                fix: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
-        ]
+        return StatusProblem(
+            text: "\(HumanText.count(count, "job has", "jobs have")) failed permanently",
+            fix: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
     }
 
     // MARK: Screen

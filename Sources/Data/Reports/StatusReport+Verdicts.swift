@@ -18,8 +18,9 @@ extension StatusReport {
             let lines: [String] = verdict.evidence.map { item in
                 let subject: String = item.subject + String(repeating: " ", count: width - item.subject.count)
                 let state: String =
-                    item.state.rawValue + String(repeating: " ", count: max(0, 7 - item.state.rawValue.count))
-                return HumanText.printable("  \(subject)  \(state)  \(item.detail)")
+                    item.finding.state.rawValue
+                    + String(repeating: " ", count: max(0, 7 - item.finding.state.rawValue.count))
+                return HumanText.printable("  \(subject)  \(state)  \(item.finding.detail)")
             }
             return (["\(claim): \(verdict.proved ? "proved" : "NOT proved")"] + lines).joined(separator: "\n")
         }.joined(separator: "\n\n")
@@ -28,9 +29,10 @@ extension StatusReport {
     /// The member `verdicts`, if they were asked for.
     var verdictMembers: [(String, JSONValue)] {
         let verdicts: [JSONValue] = verdicts.map { verdict in
-            let evidence: [JSONValue] = verdict.evidence.map {
+            let evidence: [JSONValue] = verdict.evidence.map { subject, finding in
                 .object([
-                    ("subject", .text($0.subject)), ("state", .text($0.state.rawValue)), ("detail", .text($0.detail)),
+                    ("subject", .text(subject)), ("state", .text(finding.state.rawValue)),
+                    ("detail", .text(finding.detail)),
                 ])
             }
             return .object([

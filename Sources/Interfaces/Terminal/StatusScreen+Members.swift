@@ -5,7 +5,7 @@ import Results
 
 /// Members of a cluster as rows.
 package struct MemberTable {
-    private let status: StatusReport
+    let status: StatusReport
 
     /// Rows above which the rest is summed up.
     static let rowCount = 40
@@ -18,8 +18,6 @@ package struct MemberTable {
     package static let replacementSeconds: Double = 300
     /// Rows that dead nodes get when there are many.
     private static let deadRowCount: Int = 3
-
-    init(_ status: StatusReport) { self.status = status }
 
     /// - Parameter room: lines that there are for the table; nil: no limit but `rowCount`.
     func lines(width: Int, room: Int?, usesColor: Bool) -> [String] {

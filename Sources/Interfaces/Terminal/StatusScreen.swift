@@ -34,7 +34,7 @@ extension StatusReport {
         let drops = droppedLines + webLines + versionLines
         let last = lowConfidenceLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
-        lines += [""] + MemberTable(self).lines(width: size.width, room: room, usesColor: usesColor)
+        lines += [""] + MemberTable(status: self).lines(width: size.width, room: room, usesColor: usesColor)
         lines += drops
         // On a single node, the screen shows what its workers are doing. With more, `node status NODE` does.
         if nodes.count == 1, let node = nodes.first {
@@ -45,8 +45,6 @@ extension StatusReport {
         lines += last
         return Self.text(lines, width: edge)
     }
-
-    package func screen(width: Int) -> String { screen(ScreenSize(width: width)) }
 
     /// Lines cut to a width; codes of colour take none.
     static func text(_ lines: [String], width: Int) -> String {
@@ -232,7 +230,6 @@ extension StatusReport {
             }
         }
     }
-
 }
 
 /// Lines with codes of colour.

@@ -156,7 +156,7 @@ package struct WaitProgress: JobCounting, Sendable {
     package var stalled: Bool = false
     package var nodeProblems: [String] = []
     /// What keeps it from finishing although all jobs have ended and are delivered.
-    package var unproved: EvidenceReport?
+    package var unproved: Finding?
 
     package init() {}
 }

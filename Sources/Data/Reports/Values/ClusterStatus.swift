@@ -71,18 +71,7 @@ package struct ClaimReport: Sendable {
     package var claim: String = ""
     package var batch: String?
     package var proved: Bool = false
-    package var evidence: [EvidenceReport] = []
-
-    package init() {}
-}
-
-/// One piece of evidence for a claim.
-package struct EvidenceReport: Sendable {
-    package var subject: String = ""
-    package var state: Finding.State = .unknown
-    package var detail: String = ""
-    /// Waiting cannot prove it.
-    package var isFinal: Bool = false
+    package var evidence: [(subject: String, finding: Finding)] = []
 
     package init() {}
 }

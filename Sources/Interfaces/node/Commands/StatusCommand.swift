@@ -80,11 +80,7 @@ struct StatusCommand: AsyncParsableCommand {
 
     /// Prints the verdicts. Without a time limit: the node has just answered, and a large sink takes minutes to index.
     private func explain(_ admin: AdminClient) async throws -> Int32 {
-        var report = try await admin.status(withVerdicts: true)
-        guard !report.verdicts.isEmpty else {
-            throw OperationError("the node runs a version without --why", hint: "upgrade it", kind: .incomplete)
-        }
-        report = try await restricted(report, admin)
+        let report = try await restricted(try await admin.status(withVerdicts: true), admin)
         Output.resultLine(json ? report.json.line : ProgramName.spelled(report.verdictText))
         let isComplete: Bool = report.verdicts.allSatisfy { $0.proved || $0.batch == nil }
         return isComplete && report.work.complete ? 0 : 2
