@@ -11,7 +11,7 @@ internal import Wire
 /// One batch that was backed up or restored.
 package struct BackupSummary: Sendable {
     package let name: String
-    package let counts: BatchStatus
+    package private(set) var counts = JobCounts()
     /// Where its texts are; they are not part of a backup. Nil where they stay in the cluster.
     package let sink: String?
     /// What is missing; empty if nothing is.
@@ -19,18 +19,13 @@ package struct BackupSummary: Sendable {
     /// The adapted models that the batch or its jobs name, while a backup is written.
     var models: Set<AdaptedModel> = []
 
-    init(_ header: Ocr_V1_BackupBatch, _ counts: Ocr_V1_BackupBatchEnd) {
+    init(_ header: Ocr_V1_BackupBatch, _ end: Ocr_V1_BackupBatchEnd) {
         name = header.batch.name
-        var status = BatchStatus()
-        (status.jobs.pending, status.jobs.done, status.jobs.failed) = (counts.pending, counts.done, counts.failed)
-        (status.jobs.cancelled, status.total) = (counts.cancelled, counts.total)
-        self.counts = status
+        (counts.pending, counts.done) = (end.pending, end.done)
+        (counts.failed, counts.cancelled) = (end.failed, end.cancelled)
         sink = header.batch.hasSink ? header.batch.sink : nil
         problems = header.problem.isEmpty ? [] : ["the backup may lack jobs: \(header.problem)"]
     }
-
-    /// "71 of 78 done, 7 failed".
-    package var text: String { counts.jobs.exportSummary }
 }
 
 extension Ocr_V1_BackupBatchEnd {

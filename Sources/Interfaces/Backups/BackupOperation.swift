@@ -10,45 +10,35 @@ import Results
 import SystemSupport
 internal import Wire
 
-/// What to back up, and where to.
-package struct BackupRequest: Sendable {
-    /// Nil for standard output.
-    let path: [UInt8]?
-    /// Empty for all.
-    let batches: [String]
-    /// Whether to write a backup that may lack jobs.
-    let acceptsPartial: Bool
-
-    package init(path: [UInt8]?, batches: [String], acceptsPartial: Bool) {
-        self.path = path
-        self.batches = batches
-        self.acceptsPartial = acceptsPartial
-    }
-}
-
 extension OperationContext {
     /// Writes a backup. After an error there is no new file, and an earlier one of that name is unchanged.
-    package func backup(_ request: BackupRequest) async throws -> [BackupSummary] {
+    ///
+    /// - Parameters:
+    ///   - path: nil for standard output.
+    ///   - batches: empty for all.
+    ///   - acceptsPartial: whether to write a backup that may lack jobs.
+    package func backup(to path: [UInt8]?, batches: [String], acceptsPartial: Bool) async throws -> [BackupSummary] {
         try await withNode { admin in
             let known: BatchList = try await admin.batches()
             let chosen = try BatchSelection.ordered(
-                known.batches, named: request.batches, in: "the cluster"
+                known.batches, named: batches, in: "the cluster"
             ) { ($0.counts.name, $0.improves) }
             let status: StatusReport = try await admin.status()
             let queue = BlockingQueue("backup")
             let replaced = try await queue.run {
                 try ReplacedBackup(
-                    path: request.acceptsPartial ? nil : request.path, members: Set(status.nodes.map(\.id)))
+                    path: acceptsPartial ? nil : path, members: Set(status.nodes.map(\.id)))
             }
-            let writer = try await queue.run { try BackupWriter(path: request.path) }
+            let writer = try await queue.run { try BackupWriter(path: path) }
             var run = BackupRun(
-                request: request, admin: admin, writer: writer, replaced: replaced, queue: queue, report: report)
+                isOfAll: batches.isEmpty, acceptsPartial: acceptsPartial, admin: admin, writer: writer,
+                replaced: replaced, queue: queue, report: report)
             defer { report(.phaseEnded) }
             do {
                 // A node that has just started, or is cut off, may not know every batch. Named ones need no such proof.
                 let completeness: CompletenessReport = status.work.completeness
                 var claim = BackupClaim(
-                    completeness: request.batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
+                    completeness: batches.isEmpty ? completeness.value : .complete, batchCount: chosen.count,
                     replacesBatches: replaced.hasBatches, lostBatches: [],
                     models: .proved("no batch has been copied yet"), sinks: .proved("no text has been left to them yet")
                 )
@@ -106,7 +96,9 @@ private struct BackupRun: Sendable {
     /// The batch may soon be complete; nothing of it was written.
     private struct NotYet: Error {}
 
-    let request: BackupRequest
+    /// Whether no batches were named.
+    let isOfAll: Bool
+    let acceptsPartial: Bool
     let admin: AdminClient
     /// Nil while batches are only compared with the replaced file.
     var writer: BackupWriter?
@@ -141,7 +133,7 @@ private struct BackupRun: Sendable {
                     try await write([block])
                 }
             } catch  where OperationError(from: error).code == "model-missing" {
-                guard request.acceptsPartial else { return .refuted(OperationError(from: error).message) }
+                guard acceptsPartial else { return .refuted(OperationError(from: error).message) }
                 for index in summaries.indices where summaries[index].models.contains(model) {
                     summaries[index].problems.append("the backup lacks the model \(model)")
                 }
@@ -157,7 +149,7 @@ private struct BackupRun: Sendable {
         let header: Ocr_V1_ExportHeader
         do {
             header = try await stream.next()?.header ?? Ocr_V1_ExportHeader()
-        } catch  where request.batches.isEmpty && OperationError(from: error).code == "not-found" {
+        } catch  where isOfAll && OperationError(from: error).code == "not-found" {
             report(.note("batch \(HumanText.printable(listed.label)) was removed during the backup"))
             return nil
         }
@@ -200,7 +192,7 @@ private struct BackupRun: Sendable {
         batch.wasRunning = listed.pending + listed.running > 0 || listed.total != header.counts.total
         let completeness = CompletenessReport(header.counts.completeness)
         guard let problem = completeness.problem else { return batch }
-        guard request.acceptsPartial else {
+        guard acceptsPartial else {
             if mayWait, completeness.value?.isFinal != true { throw NotYet() }
             throw OperationError(
                 "batch \(HumanText.printable(listed.label)) is incomplete, because \(problem)",

@@ -12,32 +12,21 @@ import Synchronization
 import SystemSupport
 internal import Wire
 
-/// What to restore.
-package struct RestoreRequest: Sendable {
-    let path: [UInt8]
-    /// Empty for all.
-    let batches: [String]
-    /// Whether only to verify the file; no node is needed then.
-    let isCheck: Bool
-
-    package init(path: [UInt8], batches: [String], isCheck: Bool) {
-        self.path = path
-        self.batches = batches
-        self.isCheck = isCheck
-    }
-}
-
 extension OperationContext {
     /// Restores batches. Changes nothing unless the whole file is undamaged; repeating it resumes an interrupted restore.
-    package func restore(_ request: RestoreRequest) async throws -> [BackupSummary] {
+    ///
+    /// - Parameters:
+    ///   - batches: empty for all.
+    ///   - isCheck: whether only to verify the file; no node is needed then.
+    package func restore(from path: [UInt8], batches: [String], isCheck: Bool) async throws -> [BackupSummary] {
         let queue = BlockingQueue("restore")
-        let reader = try await queue.run { try BackupReader(path: request.path) }
-        let name: String = HumanText.printable(SourceReference(bytes: request.path).text)
-        let sections = try BatchSelection.ordered(reader.sections, named: request.batches, in: name) {
+        let reader = try await queue.run { try BackupReader(path: path) }
+        let name: String = HumanText.printable(SourceReference(bytes: path).text)
+        let sections = try BatchSelection.ordered(reader.sections, named: batches, in: name) {
             ($0.header.batch.name, $0.header.batch.hasImproves ? $0.header.batch.improves : nil)
         }
-        if request.isCheck { return sections.map { BackupSummary($0.header, $0.counts) } }
-        let file = Data(try SourceFeed.absolute(request.path))
+        if isCheck { return sections.map { BackupSummary($0.header, $0.counts) } }
+        let file = Data(try SourceFeed.absolute(path))
         return try await withNode { admin in
             let run = RestoreRun(reader: reader, file: file, admin: admin, queue: queue, report: report)
             try await run.checkCluster(for: sections)
@@ -149,19 +138,15 @@ private struct RestoreRun: Sendable {
         var (count, requeued, label): (UInt64, Int, String?) = (0, 0, nil)
         var unused: UInt64 = 0
         var conflicts: (count: Int, example: Data?) = (0, nil)
-        do {
-            for try await progress in answers {
-                count += progress.knownCount
-                unused += progress.newCount
-                requeued += Int(clamping: progress.changedCount)
-                conflicts = (
-                    conflicts.count + progress.rejected.count, conflicts.example ?? progress.rejected.first?.source
-                )
-                if progress.recordsSubmissions { label = progress.batch }
-                report(.exporting(rows: count, total: total))
-            }
-        } catch  where OperationError(from: error).message == "an empty submission message" {
-            throw OperationError("the node runs a version that does not support backups", hint: "restart it")
+        for try await progress in answers {
+            count += progress.knownCount
+            unused += progress.newCount
+            requeued += Int(clamping: progress.changedCount)
+            conflicts = (
+                conflicts.count + progress.rejected.count, conflicts.example ?? progress.rejected.first?.source
+            )
+            if progress.recordsSubmissions { label = progress.batch }
+            report(.exporting(rows: count, total: total))
         }
         guard let label else { throw OperationError("the node did not confirm it", kind: .incomplete) }
         var problems: [String] = []

@@ -45,8 +45,7 @@ struct BackupCommand: AsyncParsableCommand {
 
     func run() async throws {
         let path: [UInt8]? = file == "-" ? nil : RawArguments.process.bytes(of: file)
-        let batches = try await client.context().backup(
-            BackupRequest(path: path, batches: batches, acceptsPartial: partial))
+        let batches = try await client.context().backup(to: path, batches: batches, acceptsPartial: partial)
         try BackupReport(batches: batches, file: file)
             .show(verb: "backed up", json: json, write: path == nil ? Output.message : Output.resultLine)
     }
@@ -83,7 +82,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
     func run() async throws {
         let batches = try await client.context().restore(
-            RestoreRequest(path: RawArguments.process.bytes(of: file), batches: batches, isCheck: dryRun))
+            from: RawArguments.process.bytes(of: file), batches: batches, isCheck: dryRun)
         try BackupReport(batches: batches, file: file)
             .show(verb: dryRun ? "verified" : "restored", json: json, write: Output.resultLine)
     }
@@ -95,7 +94,7 @@ private struct BackupReport {
     let file: String
 
     private var isComplete: Bool { batches.allSatisfy(\.problems.isEmpty) }
-    private var jobCount: UInt64 { batches.reduce(0) { $0 + $1.counts.total } }
+    private var jobCount: UInt64 { batches.reduce(0) { $0 + $1.counts.pending + $1.counts.ended } }
 
     /// Throws the exit status of a backup that is incomplete.
     func show(verb: String, json: Bool, write: (String) -> Void) throws {
@@ -105,7 +104,7 @@ private struct BackupReport {
             for batch in batches {
                 let sink: String =
                     batch.sink.map { "; its delivered texts are in the sink \($0), not in the backup" } ?? ""
-                write(HumanText.printable("\(batch.name): \(batch.text)\(sink)"))
+                write(HumanText.printable("\(batch.name): \(batch.counts.exportSummary)\(sink)"))
             }
             write(
                 "\(verb) \(HumanText.count(batches.count, "batch", "batches")) with "
