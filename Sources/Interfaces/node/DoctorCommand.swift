@@ -44,7 +44,7 @@ struct DoctorCommand: AsyncParsableCommand {
     func run() async throws {
         try ProcessImage.dropRoot(for: checkedService)
         let context = OperationContext(configurationFile: config)
-        let report = await context.doctor(DoctorRequest(seeds: seeds, sources: sources, dataDirectory: dataDir))
+        let report = await context.doctor(seeds: seeds, sources: sources, dataDirectory: dataDir)
         try show(report)
         if !report.healthy { throw ExitCode(OperationError.Kind.failed.exitStatus) }
     }
@@ -74,5 +74,4 @@ struct DoctorCommand: AsyncParsableCommand {
             if !fix.isEmpty { print("                     → \(fix)") }
         }
     }
-
 }

@@ -16,23 +16,6 @@ import Results
 import SystemSupport
 import WorkerPool
 
-/// What to check besides this machine.
-package struct DoctorRequest: Sendable {
-    package let seeds: [String]
-    package let sources: [String]
-    package let dataDirectory: String?
-
-    /// - Parameters:
-    ///   - seeds: nodes to probe; empty for the configured ones.
-    ///   - sources: URLs that must be readable.
-    ///   - dataDirectory: nil for the configured one.
-    package init(seeds: [String], sources: [String], dataDirectory: String?) {
-        self.seeds = seeds
-        self.sources = sources
-        self.dataDirectory = dataDirectory
-    }
-}
-
 /// The result of one check.
 package struct DoctorFinding: Encodable, Sendable {
     package enum Verdict: String, Encodable, Sendable { case ok, warn, fail }
@@ -70,51 +53,58 @@ package struct DoctorReport: Encodable, Sendable {
 
 extension OperationContext {
     /// Checks this machine. Changes nothing but the self-test cache; a broken configuration is a finding.
-    package func doctor(_ request: DoctorRequest) async -> DoctorReport {
-        let findings: [DoctorFinding] = await Doctor(request: request, context: self).findings()
+    ///
+    /// - Parameters:
+    ///   - seeds: nodes to probe; empty for the configured ones.
+    ///   - sources: URLs that must be readable.
+    ///   - dataDirectory: nil for the configured one.
+    package func doctor(seeds: [String], sources: [String], dataDirectory: String?) async -> DoctorReport {
+        var findings: [DoctorFinding] = []
+        let path = NodeConfiguration.locate(flag: configurationFile, environment: environment)
+        var configuration = NodeConfiguration()
+        do throws(ConfigurationError) {
+            configuration = try .load(path: path, environment: environment)
+            findings.append(DoctorFinding("configuration", .ok, path ?? "no file; using the defaults"))
+        } catch {
+            findings.append(DoctorFinding("configuration", failedBy: error))
+        }
+        let directory = DataDirectories.locate(flag: dataDirectory, environment: environment, configuration)
+        let doctor = Doctor(configuration: configuration, directory: directory, environment: environment)
+        findings += await doctor.findings(seeds: seeds, sources: sources)
         return DoctorReport(findings: findings, healthy: !findings.contains { $0.verdict == .fail })
     }
 }
 
 /// Runs the checks in the order of the report.
 struct Doctor {
-    let request: DoctorRequest
-    let context: OperationContext
+    let configuration: NodeConfiguration
+    let directory: String
+    let environment: [String: String]
 
     /// Below this a ledger soon has no room.
     private static let lowDiskBytes: Int = 1 << 30
 
-    func findings() async -> [DoctorFinding] {
-        let environment = context.environment
+    func findings(seeds: [String], sources: [String]) async -> [DoctorFinding] {
         var findings: [DoctorFinding] = []
-        let path = NodeConfiguration.locate(flag: context.configurationFile, environment: environment)
-        var configuration = NodeConfiguration()
-        do throws(ConfigurationError) {
-            configuration = try .load(path: path, environment: environment)
-            findings.append(DoctorFinding("configuration", .ok, path ?? "no file; using the defaults"))
-        } catch {
-            findings.append(DoctorFinding("configuration", .fail, error.message, fix: error.hint))
-        }
-        let directory = DataDirectories.locate(flag: request.dataDirectory, environment: environment, configuration)
         let running = await Self.status(directory)
         if let service = SystemService(directory: directory), service.caller == .other {
-            findings.append(OwnerChecks.foreign(service, isReachable: running != nil, hasSeeds: !request.seeds.isEmpty))
+            findings.append(OwnerChecks.foreign(service, isReachable: running != nil, hasSeeds: !seeds.isEmpty))
             findings += running.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? []
         } else {
-            findings += [disk(directory)] + OwnerChecks.files(in: directory) + [await node(directory)]
-            findings += await cluster(configuration, directory, running)
-            findings.append(Self.webPage(configuration, directory, running?.own))
+            findings += [disk()] + OwnerChecks.files(in: directory) + [await node()]
+            findings += await cluster(named: seeds, running)
+            findings.append(webPage(running?.own))
         }
         findings.append(
             await CloudCheck.finding(configuration.cloud, environment: environment, machine: MachineIdentity()))
-        findings += await StoreChecks.findings(configuration, environment: environment, sources: request.sources)
+        findings += await StoreChecks.findings(configuration, environment: environment, sources: sources)
         findings.append(clock())
         let share = MachineShare.current()
         let slots = configuration.workerCount(cores: share.workerCount)
         findings.append(Self.cores(share, slots))
         findings.append(Self.memory(share, slots))
         findings.append(files(slots))
-        findings += await recognition(configuration)
+        findings += await recognition()
         findings.append(await AcceleratorCheck.finding(environment: environment))
         if let problem = configuration.defaultReaderProblem {
             findings.append(DoctorFinding("default reader", .warn, problem, fix: "remove [ocr] reader"))
@@ -128,9 +118,7 @@ struct Doctor {
     // MARK: Checks
 
     /// Where the web page is, and whether its tokens can be used.
-    private static func webPage(
-        _ configuration: NodeConfiguration, _ directory: String, _ running: NodeStatus?
-    ) -> DoctorFinding {
+    private func webPage(_ running: NodeStatus?) -> DoctorFinding {
         if let address = running?.webAddress {
             return DoctorFinding(
                 "web page", .ok, "the running node serves it at \(HumanText.printable(address))")
@@ -149,7 +137,7 @@ struct Doctor {
     }
 
     /// Whether the data directory, or the nearest directory above it that exists, can be written and has room.
-    private func disk(_ directory: String) -> DoctorFinding {
+    private func disk() -> DoctorFinding {
         var existing = directory
         while access(existing, F_OK) != 0, existing != "/" {
             existing = URL(fileURLWithPath: existing).deletingLastPathComponent().path
@@ -171,26 +159,11 @@ struct Doctor {
             : DoctorFinding("disk", .ok, text)
     }
 
-    /// Those that are named, else those of the file, else those that the node was last told to join.
-    private func chosenSeeds(_ configuration: NodeConfiguration, _ directory: String) -> [String] {
-        if !request.seeds.isEmpty { return request.seeds }
-        return configuration.cluster.seeds.isEmpty
-            ? ClusterFiles.seeds(directory: directory) : configuration.cluster.seeds
-    }
-
     private func files(_ slots: Int) -> DoctorFinding {
         if let complaint = FileLimit.complaint(slots: slots) {
             return DoctorFinding("files", .fail, complaint.message, fix: complaint.hint)
         }
         return DoctorFinding("files", .ok, "up to \(FileLimit.raise()) open files")
-    }
-
-    /// Asks seeds; nil where there is no key to ask with.
-    private func seedProbe(_ configuration: NodeConfiguration, _ directory: String) -> (any SeedProbe)? {
-        let file = configuration.cluster.keyFile
-        return try? ClusterProbe(
-            dataDirectory: directory, keyFile: file.isEmpty ? nil : file, clusterName: configuration.cluster.name,
-            shardCount: configuration.cluster.shardCount)
     }
 
     /// What the node of the directory says; nil where none answers, which the check of the node itself tells.
@@ -201,14 +174,19 @@ struct Doctor {
     }
 
     /// Key, port, seeds, and what the running node says of its network.
-    private func cluster(
-        _ configuration: NodeConfiguration, _ directory: String, _ status: StatusReport?
-    ) async -> [DoctorFinding] {
-        let (seeds, probe) = (chosenSeeds(configuration, directory), seedProbe(configuration, directory))
+    private func cluster(named: [String], _ status: StatusReport?) async -> [DoctorFinding] {
+        let cluster = configuration.cluster
+        // Those that are named, else those of the file, else those that the node was last told to join.
+        let seeds: [String] = [named, cluster.seeds].first { !$0.isEmpty } ?? ClusterFiles.seeds(directory: directory)
+        // Nil where there is no key to ask with.
+        let probe: ClusterProbe? = try? ClusterProbe(
+            dataDirectory: directory, keyFile: cluster.keyFile.isEmpty ? nil : cluster.keyFile,
+            clusterName: cluster.name,
+            shardCount: cluster.shardCount)
         let hosts = await ClusterChecks.seeds(seeds.filter { !SeedRegistries.isRegistry($0) }, probe: probe)
         let registries = await RegistryChecks.findings(
             seeds.filter(SeedRegistries.isRegistry), configuration, directory: directory,
-            environment: context.environment, probe: probe)
+            environment: environment, probe: probe)
         return [
             ClusterChecks.key(configuration, directory: directory),
             ClusterChecks.listen(
@@ -216,7 +194,7 @@ struct Doctor {
         ] + hosts + registries + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
     }
 
-    private func node(_ directory: String) async -> DoctorFinding {
+    private func node() async -> DoctorFinding {
         if let process = await NodeClient.processID(dataDirectory: directory) {
             return DoctorFinding("node", .ok, "a node is running at \(directory) (pid \(process))")
         }
@@ -256,7 +234,7 @@ struct Doctor {
             : DoctorFinding("memory", .ok, text)
     }
 
-    private func recognition(_ configuration: NodeConfiguration) async -> [DoctorFinding] {
+    private func recognition() async -> [DoctorFinding] {
         let tessdata: String
         do { tessdata = try NodeSettings.tessdata(configuration) } catch {
             return [DoctorFinding("languages", failedBy: error)]
@@ -270,20 +248,20 @@ struct Doctor {
             findings.append(
                 DoctorFinding("languages", .ok, "\(languages.installed().joined(separator: " ")) in \(tessdata)"))
         }
-        findings += betterModels(configuration, beside: tessdata)
-        findings.append(orientation(configuration, languages))
+        findings += betterModels(beside: tessdata)
+        findings.append(orientation(languages))
         let (language, isBest) = (configuration.ocr.language, configuration.profile.needsLineModel)
         findings += await BlockingQueue("doctor").run {
             ModelChecks.findings(workers, language: language) + [
                 ModelChecks.lineModel(workers, isRequired: isBest), ModelChecks.handwriting(workers),
             ]
         }
-        findings += await worker(configuration, tessdata)
+        findings += await worker(workers)
         return findings
     }
 
     /// Nothing where nobody wants any.
-    private func betterModels(_ configuration: NodeConfiguration, beside tessdata: String) -> [DoctorFinding] {
+    private func betterModels(beside tessdata: String) -> [DoctorFinding] {
         let configured = configuration.ocr.bestTessdata
         guard let best = NodeSettings.optionalModels(configuration, tessdata: tessdata).bestTessdata else {
             guard !configured.isEmpty else { return [] }
@@ -298,7 +276,7 @@ struct Doctor {
     }
 
     /// Checks that pages can be rotated. It fails only if the configuration needs that.
-    private func orientation(_ configuration: NodeConfiguration, _ languages: InstalledLanguages) -> DoctorFinding {
+    private func orientation(_ languages: InstalledLanguages) -> DoctorFinding {
         var wanted = configuration.profile
         // The line model has its own check.
         if wanted.needsLineModel { wanted.quality = .better }
@@ -314,8 +292,8 @@ struct Doctor {
     }
 
     /// Starts one worker and lets it say what confines it, and whose functions recognise.
-    private func worker(_ configuration: NodeConfiguration, _ tessdata: String) async -> [DoctorFinding] {
-        var workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
+    private func worker(_ usual: WorkerPoolConfiguration) async -> [DoctorFinding] {
+        var workers: WorkerPoolConfiguration = usual
         workers.arguments = ["worker", Bits128(high: 0, low: 0).hex]
         (workers.cachedSelfTests, workers.cacheSelfTest) = ({ "" }, { _ in })
         let (events, continuation) = AsyncStream.makeStream(of: WorkerEvent.self)
