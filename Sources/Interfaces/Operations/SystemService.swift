@@ -28,7 +28,9 @@ package struct SystemService: Sendable {
     /// Whether systemd starts it.
     package let isManaged: Bool
     package let caller: Caller
+}
 
+extension SystemService {
     package var userName: String { UserName.of(user) }
     package var directory: String { DataDirectories.serviceDirectory }
 
@@ -45,13 +47,6 @@ package struct SystemService: Sendable {
         self.init(
             user: status.owner, group: status.group, isManaged: isManaged,
             caller: geteuid() == 0 ? .root : access(directory, W_OK) == 0 ? .owner : .other)
-    }
-
-    init(user: UInt32, group: UInt32, isManaged: Bool, caller: Caller) {
-        self.user = user
-        self.group = group
-        self.isManaged = isManaged
-        self.caller = caller
     }
 
     /// Why this process must not run a node in the service's directory; nil if it may, as the service's user.

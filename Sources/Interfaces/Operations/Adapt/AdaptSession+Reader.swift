@@ -13,8 +13,7 @@ extension AdaptSession {
     /// The fallback engine of the request. Throws `OperationError` if this machine lacks it. Blocks.
     func reader() throws -> ReaderDefinition? {
         guard let name = request.reader else { return nil }
-        let definitions: [ReaderDefinition] = ReaderSettings.definitions(
-            settings, dataDirectory: try context.absoluteDataDirectory(), slots: slotCount, share: .current())
+        let definitions: [ReaderDefinition] = try context.readers(settings, slots: slotCount)
         guard let found = definitions.first(where: { $0.name == name && $0.reads(base) }) else {
             throw OperationError(
                 "this machine has no fallback engine '\(name)' that reads \(base)",
@@ -28,13 +27,7 @@ extension AdaptSession {
     /// - Parameter folder: is created for the page images.
     func ask(_ reader: ReaderDefinition, about pages: [AdaptPage], in folder: String) async throws -> [AdaptPage] {
         try await queue.run { try Files.makeFolder(folder, permissions: 0o700) }
-        var definition: ReaderDefinition = reader
-        if case .command(var command) = definition.access {
-            command.readable.append(folder)
-            definition.access = .command(command)
-        }
-        let engine = FallbackEngine(
-            definition, directory: nil, conditions: ReaderSettings.conditions(context.environment))
+        let engine: FallbackEngine = context.engine(reader, readable: folder)
         defer { engine.stop() }
         let readable: [AdaptPage] = pages.filter { $0.problem == nil }
         let answered: [AdaptPage] = try await process(readable, as: .pictures, step: "Asking \(reader.name)") {

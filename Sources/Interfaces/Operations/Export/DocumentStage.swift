@@ -20,8 +20,7 @@ final class DocumentStage: @unchecked Sendable {
     typealias Forward = (ExportRecord) async throws -> Void
 
     private let options: DocumentOptions
-    private let join: DocumentOptions.Join?
-    private let fileGroup: String?
+    private var join: DocumentOptions.Join? { options.join }
     private let makesPDFs: Bool
     private let context: OperationContext
     private var originals: Originals
@@ -50,8 +49,7 @@ final class DocumentStage: @unchecked Sendable {
     var hasPDF: (SourceReference, String, UInt64) -> Bool = { _, _, _ in false }
 
     init(_ options: DocumentOptions, makesPDFs: Bool, context: OperationContext) {
-        (join, self.makesPDFs, self.context) = (options.join, makesPDFs, context)
-        (fileGroup, self.options) = (options.fileGroup, options)
+        (self.options, self.makesPDFs, self.context) = (options, makesPDFs, context)
         originals = Originals(context: context, relocations: options.relocations)
     }
 
@@ -62,12 +60,16 @@ final class DocumentStage: @unchecked Sendable {
         (open, joined) = ([], [])
         originals.cluster = admin
         guard case .manifest(let path) = join, listed == nil else { return }
-        var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
-        list.filter = SourceFilter(fileGroup: fileGroup)
-        let feed: SourceFeed = try await context.feed(list)
+        let feed: SourceFeed = try await feed(ofManifest: path)
         let name: SourceReference = SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets
         positions = try await positions(in: feed, name: name)
         listed = (name, feed, Set(feed.book?.sources.map(\.withoutSecrets) ?? []).union(positions.keys))
+    }
+
+    private func feed(ofManifest path: [UInt8]) async throws -> SourceFeed {
+        var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
+        list.filter = SourceFilter(fileGroup: options.fileGroup)
+        return try await context.feed(list)
     }
 
     /// Where each source of a manifest stands in its document.
@@ -109,11 +111,7 @@ final class DocumentStage: @unchecked Sendable {
     private func site(below root: SourceReference, for row: ExportRecord) async throws -> IIIFSite? {
         if site == nil {
             var feed: SourceFeed? = listed?.feed
-            if feed == nil, let path = options.manifest {
-                var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
-                list.filter = SourceFilter(fileGroup: fileGroup)
-                feed = try await context.feed(list)
-            }
+            if feed == nil, let path = options.manifest { feed = try await self.feed(ofManifest: path) }
             let origin: IIIFOrigin? = try await queue.run { [feed] in
                 try feed?.iiifDocument().flatMap {
                     IIIFOrigin($0, sources: Set(feed?.book?.sources.map(\.withoutSecrets) ?? []))

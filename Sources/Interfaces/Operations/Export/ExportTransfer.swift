@@ -73,24 +73,13 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
     func receive() async throws -> ExportTally {
         do {
             if let sink = request.sink {
-                try await stage.begin(nil)
-                if plan.format == .iiif {
-                    try await stage.findSiteRoot {
-                        try await context.readRecords(
-                            fromSink: sink, batch: request.batch, expected: nil, isNatural: false, into: $0)
-                    }
+                try await pass(nil) { [self] consumer in
+                    try await context.readRecords(
+                        fromSink: sink, batch: request.batch, expected: nil, isNatural: plan.isNatural, into: consumer)
                 }
-                try await context.readRecords(
-                    fromSink: sink, batch: request.batch, expected: nil, isNatural: plan.isNatural, into: self)
-                try await stage.finish(write)
             } else {
                 try await context.withNode { [question = question()] admin in
-                    try await stage.begin(admin)
-                    if plan.format == .iiif {
-                        try await stage.findSiteRoot { try await context.readRecords(question, from: admin, into: $0) }
-                    }
-                    try await context.readRecords(question, from: admin, into: self)
-                    try await stage.finish(write)
+                    try await pass(admin) { try await context.readRecords(question, from: admin, into: $0) }
                 }
             }
             guard let run else { throw OperationError("the export did not begin") }
@@ -106,8 +95,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             try await afterRow?()
             return run.tally
         } catch  where error is StaleExport || counts == nil {
-            run?.abandon()
-            throw error
+            throw abandoning(error)
         } catch {
             // What a file system refuses is refused again; what is lost on the way comes when it is asked for again.
             let isKept: Bool = run?.suspend() ?? (resuming != nil)
@@ -115,6 +103,21 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
             guard isKept, failure.kind != .incomplete else { throw error }
             throw OperationError(failure.message, hint: "rerun the command to resume the export", kind: failure.kind)
         }
+    }
+
+    /// Passes the records that `read` gives through the stage.
+    private func pass(_ admin: AdminClient?, _ read: (any RecordConsumer) async throws -> Void) async throws {
+        try await stage.begin(admin)
+        if plan.format == .iiif { try await stage.findSiteRoot(read) }
+        try await read(self)
+        try await stage.finish(write)
+    }
+
+    /// Removes what was written, because a rerun could not resume it.
+    private func abandoning(_ error: any Error) -> any Error {
+        run?.abandon()
+        run = nil
+        return error
     }
 
     private func question() -> RecordQuery {
@@ -192,9 +195,7 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
         do {
             try plan.format.tree?.require(in: record)
         } catch {
-            run?.abandon()
-            run = nil
-            throw error
+            throw abandoning(error)
         }
         try await stage.take(record, write)
     }
@@ -209,18 +210,13 @@ private final class ExportReceiver: RecordConsumer, @unchecked Sendable {
 
     /// Whether what was written is what the batch is.
     private func check(_ tally: ExportTally, against counts: BatchStatus) throws {
-        guard tally.pending == 0 || acceptsPartial else {
-            run?.abandon()
-            run = nil
-            throw tally.jobs.pendingFailure
-        }
+        guard tally.pending == 0 || acceptsPartial else { throw abandoning(tally.jobs.pendingFailure) }
         // A shard may be handed over, and dropped by the node that was asked, between the count and the rows.
         guard resuming != nil || UInt64(tally.total) >= counts.total else {
-            run?.abandon()
-            run = nil
-            throw OperationError(
-                "only \(tally.total) of \(counts.total) jobs arrived, because shards moved: nothing was written",
-                hint: "run the export again", kind: .incomplete)
+            throw abandoning(
+                OperationError(
+                    "only \(tally.total) of \(counts.total) jobs arrived, because shards moved: nothing was written",
+                    hint: "run the export again", kind: .incomplete))
         }
         guard resuming != nil else { return }
         // Rows from before and rows of now must be of the same state of the batch.

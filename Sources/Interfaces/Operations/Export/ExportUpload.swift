@@ -55,7 +55,7 @@ extension OperationContext {
     /// Sends the bytes as they come: a part of them, and a row, are in memory.
     private func stream(_ request: ExportRequest, _ object: StreamingUpload) async throws -> ExportTally {
         let buffer = BufferedOutput()
-        do {
+        return try await abandoningOnError(object) {
             let tally = try await transfer(request, output: buffer) {
                 while buffer.bytes.count >= object.partByteCount {
                     try await object.append(buffer.take(object.partByteCount))
@@ -63,16 +63,13 @@ extension OperationContext {
             }
             try await object.finish(buffer.take(buffer.bytes.count))
             return tally
-        } catch {
-            await giveUp(object)
-            throw error
         }
     }
 
     private func send(file path: [UInt8], _ object: StreamingUpload) async throws {
         let file = try FileDescriptor.open(bytes: path)
         defer { file.release() }
-        do {
+        try await abandoningOnError(object) {
             while true {
                 let size = object.partByteCount
                 let piece = try file.read(upTo: size)
@@ -82,17 +79,21 @@ extension OperationContext {
                 }
                 try await object.append(piece)
             }
-        } catch {
-            await giveUp(object)
-            throw error
         }
     }
 
-    private func giveUp(_ object: StreamingUpload) async {
-        do throws(StoreError) {
-            try await object.abandon()
+    private func abandoningOnError<Value>(_ object: StreamingUpload, _ send: () async throws -> Value) async throws
+        -> Value
+    {
+        do {
+            return try await send()
         } catch {
-            report(.note("uploaded parts remain in the bucket: \(error.text)"))
+            do throws(StoreError) {
+                try await object.abandon()
+            } catch {
+                report(.note("uploaded parts remain in the bucket: \(error.text)"))
+            }
+            throw error
         }
     }
 

@@ -72,9 +72,7 @@ private struct PlanOperation {
         let reader: String? =
             request.recognition.options["reader"] ?? (request.truth == nil ? settings.profile.reader : nil)
         guard reader.map({ !$0.isEmpty }) ?? (request.truth != nil) else { return [] }
-        let definitions = ReaderSettings.definitions(
-            settings, dataDirectory: try context.absoluteDataDirectory(), slots: slots,
-            share: MachineShare.current())
+        let definitions = try context.readers(settings, slots: slots)
         guard let reader else {
             for name in definitions.map(\.name) where !settings.isLocalAndFree(reader: name) {
                 context.report(.note("\(name) may be paid or remote; to score it, add --reader \(name)"))

@@ -14,9 +14,8 @@ import WorkerPool
 /// A recognition of a sample with one set of models.
 final class PlanRun: Sendable {
     private struct State {
-        var next = 0
-        var running = 0
-        var measurements: [PlanMeasurement?]
+        /// By the position of the image.
+        var measurements: [Int: PlanMeasurement] = [:]
         /// Languages that each slot has had.
         var loaded: [SlotIndex: Set<String>] = [:]
         /// The CPU time of each slot at the end of its last image.
@@ -26,7 +25,7 @@ final class PlanRun: Sendable {
     private let images: [PlanImage]
     private let profile: Profile
     private let keepsTexts: Bool
-    private let state: Mutex<State>
+    private let state = Mutex(State())
     private let finished = DispatchSemaphore(value: 0)
     private let progress: @Sendable (Int) -> Void
 
@@ -36,7 +35,6 @@ final class PlanRun: Sendable {
         self.profile = profile
         self.keepsTexts = keepsTexts
         self.progress = progress
-        state = Mutex(State(measurements: Array(repeating: nil, count: images.count)))
     }
 
     /// Recognises the sample and returns when it has ended. Blocks: never call it on the cooperative pool.
@@ -47,7 +45,7 @@ final class PlanRun: Sendable {
     ///   - reader: the profile's fallback engine. It reads the sample's low-confidence pages, at its usual price.
     func run(
         _ configuration: WorkerPoolConfiguration, stores: RemoteStores, prefetchBytes: Int,
-        reader: ReaderDefinition? = nil, conditions: EndpointConditions = EndpointConditions()
+        reader: ReaderDefinition?, conditions: EndpointConditions
     ) -> [PlanMeasurement] {
         guard !images.isEmpty else { return [] }
         let directory = DataDirectories.absolute("\(Files.temporaryFolder())/plan-\(UUID().uuidString)")
@@ -60,10 +58,17 @@ final class PlanRun: Sendable {
         workers.start()
         warmUp(workers, in: directory)
         // For each worker one that it recognises, and one that is fetched meanwhile.
-        for _ in 0..<min(2 * workers.slotCount, images.count) { give(workers) }
-        finished.wait()
+        let window: Int = min(2 * workers.slotCount, images.count)
+        for (index, image) in images.enumerated() {
+            if index >= window { finished.wait() }
+            workers.recognise(image.assignment(index, profile)) { [self] slot, outcome in
+                note(outcome, of: index, on: slot, cpuSeconds: slot.flatMap(workers.cpuSeconds))
+                finished.signal()
+            }
+        }
+        for _ in 0..<window { finished.wait() }
         workers.stop()
-        return state.withLock { $0.measurements.compactMap { $0 } }
+        return state.withLock { state in images.indices.compactMap { state.measurements[$0] } }
     }
 
     /// Has every worker read a test line, so that its start does not count as the time of an image.
@@ -86,21 +91,6 @@ final class PlanRun: Sendable {
         for _ in 0..<workers.slotCount { finished.wait() }
     }
 
-    private func give(_ workers: SampleWorkers) {
-        let (taken, isFinished) = state.withLock { state -> (Int?, Bool) in
-            guard state.next < images.count else { return (nil, state.running == 0) }
-            state.next += 1
-            state.running += 1
-            return (state.next - 1, false)
-        }
-        if isFinished { finished.signal() }
-        guard let taken else { return }
-        workers.recognise(images[taken].assignment(taken, profile)) { [self] slot, outcome in
-            note(outcome, of: taken, on: slot, cpuSeconds: slot.flatMap(workers.cpuSeconds))
-            give(workers)
-        }
-    }
-
     private func note(_ outcome: WorkOutcome, of index: Int, on slot: SlotIndex?, cpuSeconds: Double?) {
         let isFirst = state.withLock { state in
             slot.map { state.loaded[$0, default: []].insert(images[index].language).inserted } ?? true
@@ -120,8 +110,7 @@ final class PlanRun: Sendable {
                     0, cpuSeconds - (state.cpuSeconds.updateValue(cpuSeconds, forKey: slot) ?? 0))
             }
             state.measurements[index] = measurement
-            state.running -= 1
-            return state.next - state.running
+            return state.measurements.count
         }
         progress(ended)
     }

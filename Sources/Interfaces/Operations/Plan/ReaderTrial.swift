@@ -26,12 +26,7 @@ extension OperationContext {
                     "cannot write the page image to \(folder.path)", hint: "check the free disk space, or set TMPDIR")
             }
         }
-        var definition: ReaderDefinition = reader
-        if case .command(var command) = definition.access {
-            command.readable.append(file.path)
-            definition.access = .command(command)
-        }
-        let running = FallbackEngine(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+        let running: FallbackEngine = engine(reader, readable: file.path)
         defer { running.stop() }
         do throws(ReaderFailure) {
             return try await running.read(ReaderPage(path: file.path, language: language))

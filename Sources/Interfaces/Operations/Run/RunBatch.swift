@@ -70,11 +70,15 @@ struct RunBatch: Sendable {
             for try await line in lines { note(line, selection, input, in: &changes) }
             return changes
         }
-        for jobs in Self.chunks(changes.cancelled) { _ = try await Self.cancel(name, jobs: jobs, admin) }
+        for jobs in Self.chunks(changes.cancelled) {
+            try await admin.cancel(JobSelection(batch: name, ids: jobs)).requireWhole()
+        }
         try await relabel(changes.languages, selection, admin)
-        for jobs in Self.chunks(changes.restarted) { try await Self.retry(name, jobs: jobs, admin) }
+        for jobs in Self.chunks(changes.restarted) {
+            try await admin.retry(JobSelection(batch: name, ids: jobs)).requireWhole()
+        }
         for pass in try await readerPasses(admin) where pass.counts.cancelled > 0 {
-            try await Self.retry(pass.counts.name, jobs: [], admin)
+            try await admin.retry(JobSelection(batch: pass.counts.name)).requireWhole()
         }
         return changes.history
     }
@@ -141,7 +145,7 @@ struct RunBatch: Sendable {
         }
         for (source, language) in languages {
             do {
-                try Self.requireWhole(try await admin.relabel(source.bytes, in: name, as: language, redo: true))
+                try await admin.relabel(source.bytes, in: name, as: language, redo: true).requireWhole()
             } catch  where OperationError(from: error).kind == .refused {
                 selection.reject(source, Failure(.languageUnavailable, OperationError(from: error).description))
             }
@@ -152,9 +156,9 @@ struct RunBatch: Sendable {
 
     /// Cancels the unfinished jobs, which the next run restarts. Returns how many there were.
     func cancel(_ admin: AdminClient) async throws -> UInt64 {
-        var count: UInt64 = try await Self.cancel(name, jobs: [], admin)
+        var count: UInt64 = try await admin.cancel(JobSelection(batch: name)).requireWhole()
         for pass in try await readerPasses(admin) {
-            count += try await Self.cancel(pass.counts.name, jobs: [], admin)
+            count += try await admin.cancel(JobSelection(batch: pass.counts.name)).requireWhole()
         }
         return count
     }
@@ -163,7 +167,7 @@ struct RunBatch: Sendable {
     func cancelOthers(_ admin: AdminClient) async throws {
         for other in try await admin.batches().batches
         where other.counts.name != name && other.improves != name && other.counts.remaining > 0 {
-            _ = try await Self.cancel(other.counts.name, jobs: [], admin)
+            try await admin.cancel(JobSelection(batch: other.counts.name)).requireWhole()
         }
     }
 
@@ -183,22 +187,13 @@ struct RunBatch: Sendable {
             Array(jobs[$0...].prefix(Limits.operationJobCount))
         }
     }
+}
 
-    /// - Parameter jobs: none means all.
-    private static func cancel(_ batch: String, jobs: [String], _ admin: AdminClient)
-        async throws -> UInt64
-    {
-        try requireWhole(try await admin.cancel(JobSelection(batch: batch, ids: jobs)))
-    }
-
-    /// - Parameter jobs: none means all.
-    private static func retry(_ batch: String, jobs: [String], _ admin: AdminClient) async throws {
-        try requireWhole(try await admin.retry(JobSelection(batch: batch, ids: jobs)))
-    }
-
+extension ChangeResult {
+    /// Returns the count, unless the change has a gap.
     @discardableResult
-    private static func requireWhole(_ response: ChangeResult) throws -> UInt64 {
-        if let gap = response.gap { throw gap }
-        return response.count
+    fileprivate func requireWhole() throws -> UInt64 {
+        if let gap { throw gap }
+        return count
     }
 }

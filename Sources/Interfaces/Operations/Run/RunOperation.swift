@@ -228,14 +228,18 @@ private final class RunOperation: Sendable {
         return try await withNode(worker) { [self] admin in
             var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
             if worker.own == nil { header = try await context.uploadModels(of: header, admin) }
-            var batch = try await findBatch(header, feed, admin)
+            let uploader: FileUploader? = try uploader(for: header)
+            var batch = try await RunBatch(named: context.batchName(header, feed, filter: uploader, admin), admin)
             if worker.isExclusive { try await batch.cancelOthers(admin) }
-            if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
+            if request.comparesChecksums, !batch.isNew {
+                let question = RecordQuery(batch: batch.name, acceptsPartial: true)
+                try await context.readRecords(question, from: admin, into: RecordVisitor(selection.expectChecksum))
+            }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
             self.batch.withLock { [batch] in $0 = batch }
             let held = try await admin.held(batch.isNew ? [] : feed.book?.witnesses ?? [], in: batch.name).held
             let chosen: SourceFeed = try await context.choosingImages(of: feed, held: held)
-            let tally = try await context.session(header, chosen, filter: try uploader(for: header)) { [selection] in
+            let tally = try await context.session(header, chosen, filter: uploader) { [selection] in
                 selection.inspect($0)
             }.run(admin)
             // The name of a new batch has the date, which may have changed.
@@ -289,19 +293,6 @@ private final class RunOperation: Sendable {
         }
     }
 
-    /// The batch that the submission will go to.
-    private func findBatch(_ header: SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
-        -> RunBatch
-    {
-        let name: String = try await context.batchName(header, feed, filter: try uploader(for: header), admin)
-        return try await RunBatch(named: name, admin)
-    }
-
-    private func readChecksums(of batch: RunBatch, _ admin: AdminClient) async throws {
-        let question = RecordQuery(batch: batch.name, acceptsPartial: true)
-        try await context.readRecords(question, from: admin, into: RecordVisitor(selection.expectChecksum))
-    }
-
     /// Selects the objects under S3 prefixes. The cluster lists those itself, and does not say which objects of earlier runs
     /// are gone.
     ///
@@ -349,24 +340,20 @@ private final class RunOperation: Sendable {
 
     private func failure(_ abortReason: RunAbortReason, pending: UInt64) -> OperationError {
         switch abortReason {
-        case .unavailable(let cause): failure(cause, pending: pending)
         case .machine(let problem):
             OperationError(problem.text, hint: "\(problem.action); then rerun the command", kind: .incomplete)
-        }
-    }
-
-    private func failure(_ obstacle: String, pending: UInt64) -> OperationError {
-        guard pending > 0 else {
-            return OperationError(
+        case .unavailable(let obstacle) where pending == 0:
+            OperationError(
                 "some low-confidence pages have only Tesseract's text: \(obstacle)",
                 hint: "rerun the command when the fallback engine is available; --source-patience waits longer",
                 kind: .incomplete)
+        case .unavailable(let obstacle):
+            OperationError(
+                "timed out waiting for the sources of \(HumanText.count(pending, "job")): \(obstacle)",
+                hint: "check that the server or folder is available and rerun the command: "
+                    + (request.folder == nil ? "--source-patience waits longer" : "it resumes where it stopped"),
+                kind: .incomplete)
         }
-        return OperationError(
-            "timed out waiting for the sources of \(HumanText.count(pending, "job")): \(obstacle)",
-            hint: "check that the server or folder is available and rerun the command: "
-                + (request.folder == nil ? "--source-patience waits longer" : "it resumes where it stopped"),
-            kind: .incomplete)
     }
 
     private func header(_ input: RunInput, _ batch: String?, outputs kinds: [Profile.Output]) throws

@@ -69,21 +69,14 @@ final class RunSelection: Sendable {
     /// Selects every job under these S3 prefixes, whose objects only the cluster lists.
     func includeAll(under prefixes: [[UInt8]]) { state.withLock { $0.wholePrefixes = prefixes } }
 
-    /// Makes `inspect` restart the job of a local file that does not have this content.
-    ///
-    /// - Parameter checksum: the first 64 bits of its SHA-256; nil where the job has no result to tell it.
-    func expect(_ checksum: UInt64?, of source: SourceReference) {
-        state.withLock { state in
-            if state.checksums[Self.key(source)] == nil { state.checksums[Self.key(source)] = checksum ?? 0 }
-        }
-    }
-
-    /// Notes the content that a local file had when it was last recognised.
+    /// Notes the content that a local file had when it was last recognised, so that `inspect` restarts the job of a file
+    /// that no longer has it. That is the first 64 bits of its SHA-256; 0 where the job has no result to tell it.
     func expectChecksum(of record: ExportRecord) {
         guard record.source.isPath, record.result != nil || record.outcome == .failed && !record.isRejected else {
             return
         }
-        expect(record.result?.sourceDigestPrefix, of: record.source)
+        let key: UInt64 = Self.key(record.source)
+        state.withLock { $0.checksums[key] = $0.checksums[key] ?? record.result?.sourceDigestPrefix ?? 0 }
     }
 
     /// The first 64 bits of the SHA-256 of a local file. Blocks.

@@ -121,3 +121,21 @@ extension ReaderDefinition {
         }
     }
 }
+
+extension OperationContext {
+    /// The fallback engines of this machine, beside so many worker processes. Blocks.
+    package func readers(_ configuration: NodeConfiguration, slots: Int) throws -> [ReaderDefinition] {
+        ReaderSettings.definitions(
+            configuration, dataDirectory: try absoluteDataDirectory(), slots: slots, share: .current())
+    }
+
+    /// A fallback engine outside a node. If it is a program, it may read the file or folder `readable`.
+    func engine(_ reader: ReaderDefinition, readable: String) -> FallbackEngine {
+        var definition: ReaderDefinition = reader
+        if case .command(var command) = definition.access {
+            command.readable.append(readable)
+            definition.access = .command(command)
+        }
+        return FallbackEngine(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+    }
+}

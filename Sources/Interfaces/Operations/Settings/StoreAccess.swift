@@ -28,11 +28,16 @@ package enum StoreAccess {
         options.callerRedirects = try CallerRules(configuration.api).sources
         if retriesLonger { options.retry.attemptCount = max(options.retry.attemptCount, longRetryAttemptCount) }
         let client = StoreClient(options)
-        let context = try context(configuration, environment: environment)
+        // Credentials as AWS's programs find them; the instance's role only where the machine is known to be one of EC2.
+        let cloud = try NodeSettings.cloud(configuration.cloud, environment: environment, machine: MachineIdentity())
+        let context = CredentialContext(environment: environment, instance: cloud?.metadata)
         let addressing = try addressing(configuration, context)
+        // Where Amazon's store is asked for buckets and nobody has said where: the region of this instance.
+        let usesOwnRegion: Bool = addressing.endpoint == nil && configuration.s3.region.isEmpty
         return RemoteStores(
-            client, addressing: addressing, credentials: credentials(configuration, context),
-            ownRegion: try ownRegion(configuration, addressing, context), google: google(configuration, environment))
+            client, addressing: addressing,
+            credentials: configuration.s3.isAnonymous ? StaticCredentials(nil) : CredentialChain(context),
+            ownRegion: usesOwnRegion ? try OwnRegion(context) : nil, google: google(configuration, environment))
     }
 
     private static func google(_ configuration: NodeConfiguration, _ environment: [String: String]) -> GoogleStorage {
@@ -56,14 +61,6 @@ package enum StoreAccess {
         return try HostCredentials(bytes, name: path)
     }
 
-    /// Where Amazon's store is asked for buckets and nobody has said where: the region of this instance.
-    private static func ownRegion(
-        _ configuration: NodeConfiguration, _ addressing: S3Addressing, _ context: CredentialContext
-    ) throws -> OwnRegion? {
-        guard addressing.endpoint == nil, configuration.s3.region.isEmpty else { return nil }
-        return try OwnRegion(context)
-    }
-
     /// The certificates that AWS's programs and OpenSSL are told to trust.
     private static func authorities(_ environment: [String: String]) throws -> String? {
         for name in ["AWS_CA_BUNDLE", "SSL_CERT_FILE"] {
@@ -82,14 +79,9 @@ package enum StoreAccess {
     static func publicOptions(_ configuration: NodeConfiguration, environment: [String: String]) throws
         -> StoreClientOptions
     {
-        var options = clientOptions(configuration)
+        var options = StoreClientOptions()
         options.authorities = try authorities(environment)
         options.proxies = ProxySettings(environment: environment)
-        return options
-    }
-
-    static func clientOptions(_ configuration: NodeConfiguration) -> StoreClientOptions {
-        var options = StoreClientOptions()
         options.perHostCount = configuration.http.perHostCount
         options.storeConnectionCount = configuration.s3.connectionCount
         options.connectTimeout = configuration.http.connectTimeout
@@ -142,21 +134,6 @@ package enum StoreAccess {
         addressing.usesPathStyle = configuration.s3.usesPathStyle
         addressing.isRequesterPays = configuration.s3.isRequesterPays
         return addressing
-    }
-
-    /// As AWS's programs find them; the instance's role only where the machine is known to be one of EC2.
-    private static func credentials(
-        _ configuration: NodeConfiguration, _ context: CredentialContext
-    ) -> any CredentialProvider {
-        configuration.s3.isAnonymous ? StaticCredentials(nil) : CredentialChain(context)
-    }
-
-    /// Where credentials and the region are looked for.
-    private static func context(
-        _ configuration: NodeConfiguration, environment: [String: String]
-    ) throws -> CredentialContext {
-        let cloud = try NodeSettings.cloud(configuration.cloud, environment: environment, machine: MachineIdentity())
-        return CredentialContext(environment: environment, instance: cloud?.metadata)
     }
 }
 

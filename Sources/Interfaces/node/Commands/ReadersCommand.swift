@@ -22,10 +22,8 @@ extension ClientOptions {
     /// The readers of the node that is meant. Throws `OperationError`.
     fileprivate func readers() throws -> [ReaderDefinition] {
         let configuration = try NodeConfiguration.found(flag: config)
-        let share = MachineShare.current()
-        return ReaderSettings.definitions(
-            configuration, dataDirectory: try self.context().absoluteDataDirectory(),
-            slots: configuration.workerCount(cores: share.workerCount), share: share)
+        let slots: Int = configuration.workerCount(cores: MachineShare.current().workerCount)
+        return try context().readers(configuration, slots: slots)
     }
 }
 
