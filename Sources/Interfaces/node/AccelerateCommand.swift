@@ -10,7 +10,7 @@ import Results
 import SystemPackage
 import SystemSupport
 
-struct AccelerateCommand: ParsableCommand {
+struct AccelerateCommand: AsyncParsableCommand {
     private static let name: String = "accelerate"
 
     static let configuration = CommandConfiguration(
@@ -69,12 +69,5 @@ struct AccelerateCommand: ParsableCommand {
             word.hasPrefix("-") ? "Unknown option '\(word)'" : "--print-directory runs no command; leave one out.")
     }
 
-    func run() throws {
-        do throws(OperationError) {
-            Output.resultLine(try Accelerator().directory)
-        } catch {
-            Output.failure(error)
-            throw ExitCode(error.kind.exitStatus)
-        }
-    }
+    func run() async throws { Output.resultLine(try Accelerator().directory) }
 }

@@ -10,29 +10,23 @@ import SystemPackage
 import SystemSupport
 import Wire
 
-struct KeygenCommand: ParsableCommand {
+struct KeygenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "keygen", abstract: "Generate a cluster key.", discussion: "Example: node keygen cluster.key")
 
     @Argument(help: "The file to write; it must not exist.") var file = "cluster.key"
 
-    func run() throws {
+    func run() async throws {
         let key = ClusterKey.random()
         do throws(Errno) {
             try Files.createSecret(file, key.text + "\n")
         } catch {
             let reason = error == .fileExists ? "it already exists" : error.description
-            StartCommand.complain("\(file) was not written: \(reason)", hint: "choose another file name")
-            throw ExitCode(error == .fileExists ? 3 : 1)
+            throw OperationError(
+                "\(file) was not written: \(reason)", hint: "choose another file name",
+                kind: error == .fileExists ? .refused : .failed)
         }
-        if isForService {
-            do {
-                try DataDirectories.give(file, toOwnerOf: DataDirectories.serviceDirectory)
-            } catch {
-                Output.failure(OperationError(from: error))
-                throw ExitCode.failure
-            }
-        }
+        if isForService { try DataDirectories.give(file, toOwnerOf: DataDirectories.serviceDirectory) }
         print("wrote \(file) (key \(key.digest)); copy it to every machine in the cluster and keep it secret")
     }
 

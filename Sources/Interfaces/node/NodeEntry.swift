@@ -40,7 +40,7 @@ struct NodeEntry {
             WorkerProcess.run(prepare: { _ in PictureWorker.prepare() }) { _ in PictureWorker() }
         }
         guard rest.isEmpty || rest == [LineWorker.argument], let bits = Bits128(hex: nodeID) else {
-            StartCommand.complain("`node worker` is started by a node, not by hand", hint: "see `node --help`")
+            Output.failure(OperationError("`node worker` is started by a node, not by hand", hint: "see `node --help`"))
             exit(64)
         }
         var fastEngineOff: String?

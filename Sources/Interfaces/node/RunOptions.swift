@@ -120,9 +120,9 @@ struct RunOptions: ParsableArguments {
         options.reusesResults = configuration.work.reuse == .on
         options.indexesResults = configuration.search.index
         options.membership = configuration.membership
-        let setup = try setup(
-            configuration, seeds: seeds, directory: directory, environment: ProcessInfo.processInfo.environment
-        ) { access($0, F_OK) == 0 }
+        let setup = try setup(configuration, seeds: seeds, directory: directory, environment: environment) {
+            access($0, F_OK) == 0
+        }
         options.seeds = setup.seeds
         options.listen = setup.listen
         options.advertise = setup.advertise
@@ -133,7 +133,7 @@ struct RunOptions: ParsableArguments {
 
         options.webAddress = try WebAccess.settings(flag: http, configuration, directory: directory)?.address
         options.cloud = try NodeSettings.cloud(
-            configuration.cloud, environment: ProcessInfo.processInfo.environment, machine: MachineIdentity())
+            configuration.cloud, environment: environment, machine: MachineIdentity())
         return options
     }
 
@@ -160,10 +160,6 @@ struct RunOptions: ParsableArguments {
             flag: dataDir, environment: ProcessInfo.processInfo.environment, configuration, mayBeService: listen == nil)
     }
 
-    static func logLevel(_ configuration: NodeConfiguration) -> Logger.Level {
-        Logger.Level(rawValue: configuration.log.level.rawValue) ?? .info
-    }
-
     /// `--zone`, else `NODE_ZONE`, else that of the file. Empty leaves it to the cloud. Throws `OperationError`.
     func ownZone(_ configuration: NodeConfiguration, environment: [String: String]) throws -> String {
         if let zone { return zone }
@@ -183,7 +179,6 @@ struct RunOptions: ParsableArguments {
         return String(
             decoding: ProcessInfo.processInfo.hostName.utf8.prefix(Limits.memberLabelByteCount), as: UTF8.self)
     }
-
 }
 
 // MARK: Cluster setup

@@ -128,7 +128,7 @@ struct StartCommand: AsyncParsableCommand {
             try LogOutput(file: options.logFile, inherited: logPath(of: options)),
             format: configuration.log.format == .json ? .json : .text)
         var logger = log.logger
-        logger.logLevel = RunOptions.logLevel(configuration)
+        logger.logLevel = Logger.Level(rawValue: configuration.log.level.rawValue) ?? .info
         logger[metadataKey: "node"] = "\(options.name)"
         logger[metadataKey: "cluster"] = "\(options.clusterName)"
         if let problem = configuration.defaultReaderProblem { logger.warning("\(problem)") }
@@ -193,8 +193,6 @@ struct StartCommand: AsyncParsableCommand {
         }
     }
 
-    static func complain(_ message: String, hint: String) { Output.failure(OperationError(message, hint: hint)) }
-
     // MARK: Background
 
     static func logPath(of options: NodeOptions) -> String { options.logFile ?? options.dataDirectory + "/node.log" }
@@ -218,5 +216,4 @@ struct StartCommand: AsyncParsableCommand {
         Output.resultLine("node \(options.name) is ready: pid \(process.id), log \(logPath(of: options))")
         if let address = options.webAddress { Output.resultLine("dashboard: \(address)") }
     }
-
 }

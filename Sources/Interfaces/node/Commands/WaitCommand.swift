@@ -36,11 +36,11 @@ struct WaitCommand: AsyncParsableCommand {
 
     func run() async throws {
         let display = WaitDisplay(lines: Throttle(interval: .seconds(10)))
-        let latest = Latest()
+        let latest = Mutex<WaitProgress?>(nil)
         let context = client.context { event in
             guard json else { return display.show(event) }
             if case .progress(let progress) = event, !progress.finished {
-                latest.progress.withLock { $0 = progress }
+                latest.withLock { $0 = progress }
                 Output.resultLine(Self.members(progress, nil))
             }
         }
@@ -49,7 +49,7 @@ struct WaitCommand: AsyncParsableCommand {
             result = try await context.cluster().wait(batch: batch, timeout: timeout?.duration)
         } catch  where json {
             // With the counts, which scripts read from the last line.
-            let counts = latest.progress.withLock { $0 }.map { Self.members($0, nil) } ?? []
+            let counts = latest.withLock { $0 }.map { Self.members($0, nil) } ?? []
             Output.resultLine(counts + [OperationError(from: error).member])
             throw error
         }
@@ -69,8 +69,6 @@ struct WaitCommand: AsyncParsableCommand {
         for case let note? in notes where !json { Output.message(note) }
         if !allowFailed, let shortfall = result.verdict.shortfall { throw ExitCode(shortfall.exitStatus) }
     }
-
-    private final class Latest: Sendable { let progress = Mutex<WaitProgress?>(nil) }
 
     /// - Parameter damaged: nil before the end.
     private static func members(_ progress: WaitProgress, _ damaged: BatchVerdict?) -> [(String, JSONValue)] {
