@@ -74,7 +74,8 @@ struct FixedAnswers: Answers {
     ) async throws {
         let answers = FixedAnswers()
         let feed = OverviewFeed(answers, interval: .seconds(60))
-        let routes = Routes(answers: answers, feed: feed, rules: rules, isSecure: false)
+        let routes = Routes(
+            answers: answers, feed: feed, settings: DashboardSettings(host: "localhost", port: 0, rules: rules))
         try await Application(router: routes.router()).test(.live) { try await test($0) }
     }
 

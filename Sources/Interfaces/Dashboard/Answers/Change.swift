@@ -41,12 +41,7 @@ package enum Change: Hashable, Sendable {
         /// "deu+eng".
         package var language: String?
         /// By the names of `Profile.options`.
-        package var options: [String: String]
-
-        package init(language: String? = nil, options: [String: String] = [:]) {
-            self.language = language
-            self.options = options
-        }
+        package var options: [String: String] = [:]
     }
 
     /// The members of a change that were not used yet.

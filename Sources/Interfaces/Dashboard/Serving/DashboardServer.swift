@@ -33,11 +33,10 @@ package struct DashboardSettings: Sendable {
     /// with the number of polls (docs/guides/dashboard.md#pages).
     package var interval = Duration.seconds(4)
 
-    package init(host: String, port: Int, rules: AccessRules, certificate: (chain: String, key: String)? = nil) {
+    package init(host: String, port: Int, rules: AccessRules) {
         self.host = host
         self.port = port
         self.rules = rules
-        self.certificate = certificate
     }
 
     /// "http://127.0.0.1:7480".
@@ -68,8 +67,7 @@ package final class DashboardServer: Sendable {
     ///   - api: the routes for programs.
     ///   - meter: counts their requests.
     package static func start(
-        _ settings: DashboardSettings, _ answers: any Answers, api: [Route] = [],
-        meter: APIMeter = APIMeter(slots: 0), logger: Logger
+        _ settings: DashboardSettings, _ answers: any Answers, api: [Route], meter: APIMeter, logger: Logger
     ) async throws(OperationError) -> DashboardServer {
         // What the server says of itself is for its authors.
         var logger = logger
@@ -78,9 +76,7 @@ package final class DashboardServer: Sendable {
         let feed = OverviewFeed(
             answers, interval: settings.interval, file: file, history: await file?.read() ?? RateHistory())
         let (ports, opened) = AsyncThrowingStream.makeStream(of: Int.self)
-        let routes = Routes(
-            answers: answers, feed: feed, rules: settings.rules, isSecure: settings.certificate != nil,
-            program: settings.program, spell: settings.spell, api: api, meter: meter)
+        let routes = Routes(answers: answers, feed: feed, settings: settings, api: api, meter: meter)
         let application = Application(
             router: routes.router(), server: try server(settings, routes.table),
             configuration: ApplicationConfiguration(

@@ -19,11 +19,11 @@ struct VisitContext: RequestContext {
 }
 
 struct Gate: RouterMiddleware {
-    let rules: AccessRules
-    let isSecure: Bool
-    let program: String
+    let settings: DashboardSettings
     let table: RouteTable
     let meter: APIMeter
+
+    private var rules: AccessRules { settings.rules }
 
     private static let cookieSeconds = 90 * 86_400
     private static let formByteCount = 1_024
@@ -117,7 +117,8 @@ struct Gate: RouterMiddleware {
 
     private func answerProgram(_ given: Request, isChange: Bool, over connection: any Channel) async -> Response {
         var head: HTTPRequest = given.head
-        head.scheme = isSecure || Self.header("X-Forwarded-Proto", of: given) == "https" ? "https" : "http"
+        head.scheme =
+            settings.certificate != nil || Self.header("X-Forwarded-Proto", of: given) == "https" ? "https" : "http"
         let request = Request(head: head, body: given.body)
         var visit = visit(request, isChange: isChange, over: connection)
         if Self.isFromViewer(request) {
@@ -190,7 +191,7 @@ struct Gate: RouterMiddleware {
     ///
     /// - Parameter isWrong: the visitor has one that opens nothing.
     private func form(for request: Request, isWrong: Bool) -> Response {
-        var response = Routes.file(.login(program: program, isWrong: isWrong), status: .unauthorized)
+        var response = StaticFile.login(program: settings.program, isWrong: isWrong)
         let isSecond = request.uri.query?.split(separator: "&").contains { $0 == Self.secondVisit } ?? false
         if !isWrong, !isSecond {
             // Browsers keep the cookie back where a link of another site leads here. Sent on by this node they bring it.
@@ -213,7 +214,7 @@ struct Gate: RouterMiddleware {
         guard form.hasPrefix("token="),
             let token = form.dropFirst("token=".count).split(separator: "token%3D").last.map({ String($0) }),
             rules.tokens?.role(of: token) != nil
-        else { return Routes.file(.login(program: program, isWrong: true), status: .unauthorized) }
+        else { return StaticFile.login(program: settings.program, isWrong: true) }
         return welcome(token, request)
     }
 
@@ -242,7 +243,7 @@ struct Gate: RouterMiddleware {
         response.setCookie(
             Cookie(
                 name: Self.cookieName(for: request), value: token, maxAge: Self.cookieSeconds, path: path,
-                secure: isSecure, httpOnly: true, sameSite: .strict))
+                secure: settings.certificate != nil, httpOnly: true, sameSite: .strict))
         Self.set("Refresh", "0; url=\(Self.destination(of: request))", in: &response)
         return response
     }

@@ -19,11 +19,6 @@ extension OperationError {
         let hint: String?
     }
 
-    private struct ErrorBody: Encodable {
-        let error: String
-        let hint: String
-    }
-
     /// The status that the kind of error has on every route.
     private var usualStatus: HTTPResponse.Status {
         switch kind {
@@ -41,7 +36,7 @@ extension OperationError {
 
     /// The response of the dashboard's routes.
     func complaint(status: HTTPResponse.Status? = nil) -> Response {
-        let body: Data = (try? JSONText.data(ErrorBody(error: message, hint: hint))) ?? Data()
+        let body: Data = (try? JSONText.data(["error": message, "hint": hint])) ?? Data()
         return Response(Array(body), type: "application/json", status: status ?? usualStatus)
     }
 

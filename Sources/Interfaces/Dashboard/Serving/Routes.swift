@@ -13,13 +13,7 @@ import ServiceLifecycle
 struct Routes: Sendable {
     let answers: any Answers
     let feed: OverviewFeed
-    let rules: AccessRules
-    let isSecure: Bool
-    /// See `DashboardSettings.program`.
-    var program = "node"
-    var spell: Spelling = { $0 }
-    /// How long a client may read nothing before its download is ended. See `Delivery`.
-    var timeout = Delivery.usualTimeout
+    let settings: DashboardSettings
     /// The routes for programs.
     var api: [Route] = []
     var meter = APIMeter(slots: 0)
@@ -35,25 +29,18 @@ struct Routes: Sendable {
     /// Whoever has seen more pages than that knows where to draw the line.
     private static let offsets = 0...9_500
 
-    var table: RouteTable { RouteTable(routes: dashboard + api, spell: spell, explain: answers.explain) }
+    var table: RouteTable { RouteTable(routes: dashboard + api, spell: settings.spell, explain: answers.explain) }
 
     func router() -> Router<VisitContext> {
         let router = Router(context: VisitContext.self, options: .autoGenerateHeadEndpoints)
-        router.add(middleware: Gate(rules: rules, isSecure: isSecure, program: program, table: table, meter: meter))
-        let shell = StaticFile.shell(program: program)
-        for path in Self.pages { router.get(RouterPath(path)) { _, _ in Self.file(shell) } }
+        router.add(middleware: Gate(settings: settings, table: table, meter: meter))
+        let shell: Response = StaticFile.shell(program: settings.program)
+        for path in Self.pages { router.get(RouterPath(path)) { _, _ in shell } }
         router.get("/assets/:name") { _, context in
-            guard let file = context.parameters.get("name").flatMap({ StaticFile.assets[$0] }) else {
-                return OperationError("there is no such file", kind: .notFound).complaint()
-            }
-            return Self.file(file)
+            context.parameters.get("name").flatMap { StaticFile.assets[$0] }
+                ?? OperationError("there is no such file", kind: .notFound).complaint()
         }
         return router
-    }
-
-    private struct Session: Encodable {
-        let pageToken: String
-        let mayChange: Bool
     }
 
     private var dashboard: [Route] {
@@ -85,7 +72,10 @@ struct Routes: Sendable {
                 return Response(Array(metrics.text.utf8), type: Exposition.contentType)
             },
             Self.get("/api/session") {
-                try Self.json(Session(pageToken: rules.pageToken, mayChange: $0.role == .operating))
+                try Self.json(
+                    JSONValue.object([
+                        ("page_token", .text(settings.rules.pageToken)), ("may_change", .bool($0.role == .operating)),
+                    ]))
             },
             Self.get("/api/overview") { _ in Response(Array(buffer: try await feed.poll()), type: "application/json") },
             Self.get("/api/events") { _ in try await events() },
@@ -154,7 +144,7 @@ struct Routes: Sendable {
         let format: ExportFormat = call.text("format").flatMap(ExportFormat.init(rawValue:)) ?? .jsonl
         let download = try await answers.download(
             batch, as: format, isPartial: isPartial, style: DocumentStyle(isForExcel: true))
-        return Delivery(connection: call.connection, timeout: timeout).response(
+        return Delivery(connection: call.connection).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }
 
@@ -184,9 +174,5 @@ struct Routes: Sendable {
 
     private static func json(_ answer: some Encodable) throws -> Response {
         Response(Array(try JSONText.data(answer)), type: "application/json")
-    }
-
-    static func file(_ file: StaticFile, status: HTTPResponse.Status = .ok) -> Response {
-        Response(file.body, type: file.type, status: status)
     }
 }

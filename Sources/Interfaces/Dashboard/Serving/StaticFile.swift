@@ -1,31 +1,29 @@
 // What browsers load besides the answers. The files are in the binary (Package.swift: `embedInCode`).
 
-struct StaticFile: Sendable {
-    let type: String
-    let body: [UInt8]
+import Hummingbird
 
+enum StaticFile {
     /// The document of all pages; its modules fill it by the address.
     ///
     /// - Parameter program: the name of this program in commands.
-    static func shell(program: String) -> StaticFile {
+    static func shell(program: String) -> Response {
         let document = String(decoding: PackageResources.shell_html, as: UTF8.self)
-        return StaticFile(
-            type: "text/html; charset=utf-8", body: Array(document.replacing("PROGRAM", with: program).utf8))
+        return Response(Array(document.replacing("PROGRAM", with: program).utf8), type: "text/html; charset=utf-8")
     }
 
     /// Asks for a token.
     ///
     /// - Parameter isWrong: says that the last one opened nothing.
-    static func login(program: String, isWrong: Bool) -> StaticFile {
+    static func login(program: String, isWrong: Bool) -> Response {
         let document = String(decoding: PackageResources.login_html, as: UTF8.self).replacing("PROGRAM", with: program)
         let shown: String = isWrong ? document.replacing(" hidden", with: "") : document
-        return StaticFile(type: "text/html; charset=utf-8", body: Array(shown.utf8))
+        return Response(Array(shown.utf8), type: "text/html; charset=utf-8", status: .unauthorized)
     }
 
     /// By the last part of their address, `/assets/NAME`.
-    static let assets: [String: StaticFile] = [
-        "style.css": StaticFile(type: "text/css; charset=utf-8", body: PackageResources.style_css),
-        "icon.svg": StaticFile(type: "image/svg+xml", body: PackageResources.icon_svg),
+    static let assets: [String: Response] = [
+        "style.css": Response(PackageResources.style_css, type: "text/css; charset=utf-8"),
+        "icon.svg": Response(PackageResources.icon_svg, type: "image/svg+xml"),
         "main.js": script(PackageResources.main_js),
         "dom.js": script(PackageResources.dom_js),
         "ask.js": script(PackageResources.ask_js),
@@ -42,7 +40,7 @@ struct StaticFile: Sendable {
         "editor.js": script(PackageResources.editor_js),
     ]
 
-    private static func script(_ bytes: [UInt8]) -> StaticFile {
-        StaticFile(type: "text/javascript; charset=utf-8", body: bytes)
+    private static func script(_ bytes: [UInt8]) -> Response {
+        Response(bytes, type: "text/javascript; charset=utf-8")
     }
 }
