@@ -47,8 +47,12 @@ struct FixedAnswers: Answers {
         maker.finish()
         return Download(pieces: pieces)
     }
-    func files(_ question: FilesQuestion) async throws(OperationError) -> JSONValue { .null }
-    func review(_ question: ReviewQuestion) async throws(OperationError) -> JSONValue { .null }
+    func files(_ query: JobQuery, after: [UInt8], containing text: String) async throws(OperationError) -> JSONValue {
+        .null
+    }
+    func review(_ batch: String?, below: PageThreshold, offset: Int, limit: Int) async throws(OperationError)
+        -> JSONValue
+    { .null }
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
         throw OperationError("there is no job \(question.job)", kind: .notFound)
     }
@@ -60,7 +64,9 @@ struct FixedAnswers: Answers {
         PageWords(try await page(question), storedText: "")
     }
     func uploadOptions() async throws(OperationError) -> JSONValue { .null }
-    func search(_ question: SearchQuestion) async throws(OperationError) -> JSONValue { .null }
+    func search(_ query: String, in batch: String?, limit: Int, isName: Bool, isPartial: Bool)
+        async throws(OperationError) -> JSONValue
+    { .null }
     func explain(_ error: any Error) -> OperationError { error as? OperationError ?? OperationError("\(error)") }
     func node(_ name: String) async throws(OperationError) -> NodeStatus { NodeStatus() }
     func change(_ change: Change) async throws(OperationError) -> ChangeAnswer { ChangeAnswer("done", count: 1) }

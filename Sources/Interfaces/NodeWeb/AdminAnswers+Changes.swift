@@ -48,7 +48,7 @@ extension AdminAnswers {
     }
 
     private func file(of job: String) async throws -> JobSelection {
-        let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
+        let line = try await self.job(job, withResult: false).line
         return JobSelection(batch: line.batch, sources: [line.source.bytes])
     }
 

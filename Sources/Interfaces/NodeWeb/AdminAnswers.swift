@@ -112,10 +112,8 @@ struct AdminAnswers: Answers {
     }
 
     /// By source in natural order, then by batch. A page before the end may have fewer files than its limit.
-    func files(_ question: FilesQuestion) async throws -> JSONValue {
-        let page: FilePage = try await client.files(
-            JobQuery(batch: question.batch, state: question.state, limit: question.limit), after: question.after,
-            containing: question.text, isNatural: true)
+    func files(_ query: JobQuery, after: [UInt8], containing text: String) async throws -> JSONValue {
+        let page: FilePage = try await client.files(query, after: after, containing: text, isNatural: true)
         let files: [JSONValue] = page.files.map { job, counts in
             .object([
                 ("job", job.row), ("jobs", counts.jobs.row(damaged: counts.damaged)),
@@ -129,31 +127,31 @@ struct AdminAnswers: Answers {
         ])
     }
 
-    func review(_ question: ReviewQuestion) async throws -> JSONValue {
-        let confidences = try await client.confidences(of: question.batch, byAccuracy: question.below.isAccuracy)
+    func review(_ batch: String?, below: PageThreshold, offset: Int, limit: Int) async throws -> JSONValue {
+        let confidences = try await client.confidences(of: batch, byAccuracy: below.isAccuracy)
         // As low a limit as gives enough of them: what is found first is not the worst.
-        let wanted = question.offset + question.limit
-        var (enough, limit) = (UInt64(0), question.below)
+        let wanted = offset + limit
+        var (enough, lowered) = (UInt64(0), below)
         for (step, count) in confidences.enumerated() where enough < wanted {
             enough += count
-            if enough >= wanted { limit.limit = min(limit.limit, Float(step + 1)) }
+            if enough >= wanted { lowered.limit = min(lowered.limit, Float(step + 1)) }
         }
-        var query = JobQuery(batch: question.batch, below: limit, limit: Self.reviewedCount)
+        var query = JobQuery(batch: batch, below: lowered, limit: Self.reviewedCount)
         let ranked: @Sendable (JobLine) -> (rank: (Float, String, String), line: JobLine) = { line in
-            let score: Float? = question.below.isAccuracy ? line.accuracy : line.review?.confidence
+            let score: Float? = below.isAccuracy ? line.accuracy : line.review?.confidence
             return ((score ?? 0, line.source.text, line.job), line)
         }
         var found = try await client.collect(query, ranked)
         // The distribution also counts superseded jobs, which are not listed.
-        if found.count < wanted, limit != question.below {
-            query.below = question.below
+        if found.count < wanted, lowered != below {
+            query.below = below
             found = try await client.collect(query, ranked)
         }
         found.sort { $0.rank < $1.rank }
-        let worst: [JSONValue] = found.dropFirst(question.offset).prefix(question.limit).map(\.line.row)
-        let seen = UInt64(min(question.offset, found.count) + worst.count)
-        let isAll: Bool = query.below == question.below && found.count < Self.reviewedCount
-        let total = isAll ? 0 : confidences.prefix(Int(question.below.limit.rounded(.up))).reduce(0, +)
+        let worst: [JSONValue] = found.dropFirst(offset).prefix(limit).map(\.line.row)
+        let seen = UInt64(min(offset, found.count) + worst.count)
+        let isAll: Bool = query.below == below && found.count < Self.reviewedCount
+        let total = isAll ? 0 : confidences.prefix(Int(below.limit.rounded(.up))).reduce(0, +)
         return .object([
             ("jobs", .array(worst)), ("more_count", .unsigned(max(total, UInt64(found.count)) - seen)),
             ("confidences", .array(confidences.map(JSONValue.unsigned))),
@@ -161,7 +159,7 @@ struct AdminAnswers: Answers {
     }
 
     func page(_ question: PageQuestion) async throws -> PageAnswer {
-        let job = try await job(question, withResult: true)
+        let job = try await job(question.job, withResult: true)
         var answer = try PageAnswer(job.line, job.record, page: question.isOfFile ? nil : question.page)
         // Without a result a job knows its own pages only.
         let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
@@ -181,7 +179,9 @@ struct AdminAnswers: Answers {
         guard let location = answer.location(of: wanted, from: job, in: batch, others: others) else {
             throw OperationError("the file has no page \(wanted)", kind: .notFound)
         }
-        return try await page(PageQuestion(job: location.job, page: wanted))
+        var located: PageQuestion = question
+        (located.job, located.isOfFile) = (location.job, false)
+        return try await page(located)
     }
 
     /// How long the file of a job is, as far as its other parts tell.
@@ -192,27 +192,27 @@ struct AdminAnswers: Answers {
         var parts = FileParts()
         parts.lastPage = jobs.compactMap(\.line.lastPage).max()
         if let done = jobs.first(where: { $0.line.part.outcome == .done }),
-            let detail = try? await self.job(PageQuestion(job: done.line.job, page: nil), withResult: true)
+            let detail = try? await self.job(done.line.job, withResult: true)
         {
             parts.pageCount = try? detail.record.get().result?.filePageCount
         }
         return parts
     }
 
-    func job(_ question: PageQuestion, withResult: Bool) async throws -> JobDetail {
-        try await client.jobs(of: JobTarget(id: question.job), withResults: withResult)[0]
+    func job(_ id: String, withResult: Bool) async throws -> JobDetail {
+        try await client.jobs(of: JobTarget(id: id), withResults: withResult)[0]
     }
 
     func picture(_ question: PageQuestion) async throws -> Picture {
-        try await pictures.picture(of: try await job(question, withResult: false), page: question.page)
+        try await pictures.picture(of: try await job(question.job, withResult: false), page: question.page)
     }
 
     func thumbnail(_ question: PageQuestion) async throws -> Picture {
-        try await pictures.thumbnail(of: try await job(question, withResult: false), page: question.page)
+        try await pictures.thumbnail(of: try await job(question.job, withResult: false), page: question.page)
     }
 
     func words(_ question: PageQuestion) async throws -> PageWords {
-        try await pictures.words(of: try await job(question, withResult: true), page: question.page)
+        try await pictures.words(of: try await job(question.job, withResult: true), page: question.page)
     }
 
     func uploadOptions() async throws -> JSONValue {
@@ -228,10 +228,11 @@ struct AdminAnswers: Answers {
         ])
     }
 
-    func search(_ question: SearchQuestion) async throws -> JSONValue {
+    func search(_ query: String, in batch: String?, limit: Int, isName: Bool, isPartial: Bool) async throws -> JSONValue
+    {
         let result: SearchResult = try await client.search(
-            question.query, nameVariants: question.isName ? [] : nil, in: question.batch, limit: question.limit)
-        if let gap = result.gap, !question.isPartial { throw gap }
+            query, nameVariants: isName ? [] : nil, in: batch, limit: limit)
+        if let gap = result.gap, !isPartial { throw gap }
         let hits: [JSONValue] = result.hits.map { hit in
             let members: [(String, JSONValue)] = [
                 ("job", .text(hit.job)), ("source", .text(hit.source)), ("batch", .text(hit.batch)),

@@ -61,15 +61,11 @@ package struct WebSite: FrontEnd {
         let answers = AdminAnswers(
             client: admin.within(AdminAnswers.timeout), host: node, pictures: pictures, context: context)
         let api = try await API(node, rules: rules, context: context, admin: admin, answers: answers)
-        do {
-            let server = try await DashboardServer.start(
-                settings, answers, api: api.routes, meter: api.meter, logger: node.logger)
-            node.logger.info("the dashboard is at \(server.address)")
-            isServing = true
-            return Served(server: server, connection: connection, pictures: pictures, api: api)
-        } catch {
-            throw OperationError(error.message, hint: error.hint, kind: .configuration)
-        }
+        let server = try await DashboardServer.start(
+            settings, answers, api: api.routes, meter: api.meter, logger: node.logger)
+        node.logger.info("the dashboard is at \(server.address)")
+        isServing = true
+        return Served(server: server, connection: connection, pictures: pictures, api: api)
     }
 
     package func closePort() async {

@@ -32,7 +32,7 @@ package struct AccessTokens: Hashable, Sendable {
                 throw OperationError("there are two tokens '\(parts[0])'", kind: .badUsage)
             }
             guard (Self.leastLength...Self.mostLength).contains(parts[1].utf8.count),
-                parts[1].utf8.allSatisfy({ Self.isLetter($0) })
+                parts[1].allSatisfy(Self.isLetter)
             else {
                 throw OperationError(
                     "the token '\(parts[0])' does not have \(Self.leastLength)...\(Self.mostLength) letters, digits, '-' or '_'",
@@ -57,12 +57,7 @@ package struct AccessTokens: Hashable, Sendable {
         return isOperating ? .operating : isRead ? .reading : nil
     }
 
-    static func random() -> String {
-        var generator = SystemRandomNumberGenerator()
-        let digits = Array("0123456789abcdef".utf8)
-        let bytes = (0..<byteCount * 2).map { _ in digits[Int(generator.next() & 15)] }
-        return String(decoding: bytes, as: UTF8.self)
-    }
+    static func random() -> String { HexText.text((0..<byteCount).map { _ in .random(in: .min ... .max) }) }
 
     static func isEqual(_ one: String, _ other: String) -> Bool {
         let (one, other) = (Array(one.utf8), Array(other.utf8))
@@ -71,13 +66,8 @@ package struct AccessTokens: Hashable, Sendable {
     }
 
     /// What needs no quotes in a cookie, a header or an address.
-    private static func isLetter(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-            true
-        default: false
-        }
+    private static func isLetter(_ character: Character) -> Bool {
+        character.isASCII && (character.isLetter || character.isNumber || character == "-" || character == "_")
     }
 }
 

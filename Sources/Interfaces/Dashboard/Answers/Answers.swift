@@ -12,13 +12,23 @@ package protocol Answers: Sendable {
     /// Returns the values that this node exposes at `/metrics`.
     func metrics() async throws -> NodeMetrics
     func batch(_ name: String) async throws -> JSONValue
-    func files(_ question: FilesQuestion) async throws -> JSONValue
+    /// One page of the table of files: what was submitted, however many jobs each file was split into.
+    ///
+    /// - Parameters:
+    ///   - query: its state selects the files that have a job in that state; `done` those that have no other.
+    ///   - after: the `next` of the page before, decoded; empty for the first page.
+    ///   - text: what the source must contain, ignoring case.
+    func files(_ query: JobQuery, after: [UInt8], containing text: String) async throws -> JSONValue
     /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about
     /// `tables`: `csv` is always written for Excel.
     func download(_ batch: String, as format: ExportFormat, isPartial: Bool, style: DocumentStyle)
         async throws -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
-    func review(_ question: ReviewQuestion) async throws -> JSONValue
+    ///
+    /// - Parameters:
+    ///   - batch: all when nil.
+    ///   - offset: how many of the least certain are left out; `limit` are wanted then.
+    func review(_ batch: String?, below: PageThreshold, offset: Int, limit: Int) async throws -> JSONValue
     func page(_ question: PageQuestion) async throws -> PageAnswer
     func picture(_ question: PageQuestion) async throws -> Picture
     /// A small picture, for lists.
@@ -27,7 +37,11 @@ package protocol Answers: Sendable {
     func words(_ question: PageQuestion) async throws -> PageWords
     /// The choices that a submission through this node accepts, and what it gets without one.
     func uploadOptions() async throws -> JSONValue
-    func search(_ question: SearchQuestion) async throws -> JSONValue
+    /// - Parameters:
+    ///   - batch: all when nil.
+    ///   - isName: whether the words are names.
+    ///   - isPartial: whether an answer that may lack pages is better than an error.
+    func search(_ query: String, in batch: String?, limit: Int, isName: Bool, isPartial: Bool) async throws -> JSONValue
     func node(_ name: String) async throws -> NodeStatus
     func change(_ change: Change) async throws -> ChangeAnswer
 }
@@ -48,48 +62,9 @@ package struct Known<Value: Encodable & Hashable & Sendable>: Encodable, Hashabl
 /// One page of one job.
 package struct PageQuestion: Hashable, Sendable {
     /// 32 hexadecimal digits.
-    package let job: String
+    package var job: String
     /// As in the whole file, from 1; nil: the first of the job.
     package let page: Int?
     /// Whether the page may belong to another job of the same file.
-    package let isOfFile: Bool
-
-    package init(job: String, page: Int?, isOfFile: Bool = false) {
-        self.job = job
-        self.page = page
-        self.isOfFile = isOfFile
-    }
-}
-
-package struct SearchQuestion: Hashable, Sendable {
-    package let query: String
-    /// All when nil.
-    package let batch: String?
-    package let limit: Int
-    /// Whether an answer that may lack pages is better than an error.
-    package let isPartial: Bool
-    /// Whether the words are names.
-    package var isName: Bool = false
-}
-
-package struct ReviewQuestion: Hashable, Sendable {
-    /// All when nil.
-    package let batch: String?
-    package let below: PageThreshold
-    /// How many of the least certain are left out, and how many are wanted then.
-    package let offset: Int
-    package let limit: Int
-}
-
-/// One page of the table of files: what was submitted, however many jobs each file was split into.
-package struct FilesQuestion: Hashable, Sendable {
-    /// All when nil.
-    package let batch: String?
-    /// What the source must contain, ignoring case.
-    package let text: String
-    /// Selects the files that have a job in this state; `done` those that have no other.
-    package let state: JobQuery.State?
-    /// The `next` of the page before, decoded; empty for the first page.
-    package let after: [UInt8]
-    package let limit: Int
+    package var isOfFile: Bool
 }

@@ -93,20 +93,9 @@ package struct SnippetPart: Hashable, Sendable {
 
     /// Cuts a text at the marks around its matches, U+0002 and U+0003.
     package static func parts(of marked: String) -> [SnippetPart] {
-        var parts: [SnippetPart] = []
-        var text = String.UnicodeScalarView()
-        var isMatch = false
-        func flush() { if !text.isEmpty { parts.append(SnippetPart(text: String(text), isMatch: isMatch)) } }
-        for scalar in marked.unicodeScalars {
-            guard scalar.value == 2 || scalar.value == 3 else {
-                text.append(scalar)
-                continue
-            }
-            flush()
-            text = .init()
-            isMatch = scalar.value == 2
+        let scalars: String.UnicodeScalarView = marked.unicodeScalars
+        return scalars.split { $0 == "\u{2}" || $0 == "\u{3}" }.map { run in
+            SnippetPart(text: String(run), isMatch: scalars[..<run.startIndex].last == "\u{2}")
         }
-        flush()
-        return parts
     }
 }

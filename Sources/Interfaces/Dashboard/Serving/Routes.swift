@@ -81,22 +81,21 @@ struct Routes: Sendable {
             Self.get("/api/events") { _ in try await events() },
             Self.get("/api/batch", [name]) { try Self.json(await answers.batch($0.text("name") ?? "")) },
             Self.get("/api/node", [name]) { try Self.json(await answers.node($0.text("name") ?? "").answer) },
-            Self.get("/api/files", files) { try Self.json(await answers.files(Self.files(of: $0))) },
+            Self.get("/api/files", files) { try await self.files($0) },
             Self.get("/api/export", download) { try await export($0) },
             Self.get("/api/review", review) { call in
                 let accuracy: Float = call.text("accuracy").flatMap { Float($0) } ?? PageThreshold.review.limit
                 let confidence: PageThreshold? = call.text("below").flatMap { Float($0) }.map { PageThreshold($0) }
-                let question = ReviewQuestion(
-                    batch: call.text("batch"), below: confidence ?? PageThreshold(accuracy, isAccuracy: true),
-                    offset: call.integer("offset") ?? 0, limit: call.integer("limit") ?? Self.usualLimit)
-                return try Self.json(await answers.review(question))
+                return try Self.json(
+                    await answers.review(
+                        call.text("batch"), below: confidence ?? PageThreshold(accuracy, isAccuracy: true),
+                        offset: call.integer("offset") ?? 0, limit: call.integer("limit") ?? Self.usualLimit))
             },
             Self.get("/api/search", search) { call in
-                let question = SearchQuestion(
-                    query: call.text("q") ?? "", batch: call.text("batch"),
-                    limit: call.integer("limit") ?? Self.usualLimit, isPartial: call.flag("partial"),
-                    isName: call.flag("name"))
-                return try Self.json(await answers.search(question))
+                try Self.json(
+                    await answers.search(
+                        call.text("q") ?? "", in: call.text("batch"), limit: call.integer("limit") ?? Self.usualLimit,
+                        isName: call.flag("name"), isPartial: call.flag("partial")))
             },
             Self.get("/api/page", page) { try Self.json(await answers.page(Self.page(of: $0))) },
             Self.get("/api/picture", page) { Response(try await answers.picture(Self.page(of: $0))) },
@@ -118,14 +117,14 @@ struct Routes: Sendable {
         return PageQuestion(job: call.text("job") ?? "", page: ofFile ?? call.integer("page"), isOfFile: ofFile != nil)
     }
 
-    private static func files(of call: Call) throws -> FilesQuestion {
+    private func files(_ call: Call) async throws -> Response {
         guard let after = Data(base64Encoded: call.text("after") ?? "") else {
             throw OperationError("`after` is the `next` of the previous answer", kind: .badUsage)
         }
-        return FilesQuestion(
-            batch: call.text("batch"), text: call.text("q") ?? "",
-            state: call.text("state").flatMap(JobQuery.State.init),
-            after: Array(after), limit: call.integer("limit") ?? usualLimit)
+        let query = JobQuery(
+            batch: call.text("batch"), state: call.text("state").flatMap(JobQuery.State.init),
+            limit: call.integer("limit") ?? Self.usualLimit)
+        return try Self.json(await answers.files(query, after: Array(after), containing: call.text("q") ?? ""))
     }
 
     private func change(_ call: Call) async throws -> Response {
