@@ -48,13 +48,15 @@ package enum DataDirectories {
 
     /// Whether two paths resolve to the same existing file or directory.
     package static func isSame(_ one: String, _ other: String) -> Bool {
-        let (first, second) = (realpath(one, nil), realpath(other, nil))
-        defer {
-            free(first)
-            free(second)
-        }
-        guard let first, let second else { return false }
-        return strcmp(first, second) == 0
+        guard let first = resolved(Array(one.utf8)) else { return false }
+        return first == resolved(Array(other.utf8))
+    }
+
+    /// The path without symbolic links; nil if it leads nowhere.
+    static func resolved(_ path: [UInt8]) -> [UInt8]? {
+        guard let buffer = CPath.with(path, { realpath($0, nil) }) else { return nil }
+        defer { free(buffer) }
+        return UnsafeBufferPointer(start: buffer, count: strlen(buffer)).map { UInt8(bitPattern: $0) }
     }
 
     /// Gives a file that root has created for a node to the owner of its data directory, so that the node can read it.

@@ -4,6 +4,7 @@ import ClusterModel
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Glibc
+import NIOCore
 import SystemPackage
 import SystemSupport
 internal import Wire
@@ -71,15 +72,7 @@ package enum NodeClient {
         let socket = Glibc.socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue), 0)
         guard socket >= 0 else { throw OperationError("cannot open a socket: \(Errno.latest)") }
         defer { close(socket) }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let bytes = Array(path.utf8)
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
-        let result = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-            }
-        }
+        let result = try SocketAddress(unixDomainSocketPath: path).withSockAddr { connect(socket, $0, socklen_t($1)) }
         if result != 0 { throw unreachable(name, errno) }
     }
 

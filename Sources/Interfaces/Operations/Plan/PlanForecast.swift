@@ -67,13 +67,7 @@ package struct PlanEstimate: Hashable, Sendable {
 }
 
 /// What a set of models would make of all images.
-package struct PlanForecast: Hashable, Sendable {
-    /// Images of the sample that failed for one reason.
-    package struct FailureCount: Hashable, Sendable {
-        package let name: String
-        package let count: Int
-    }
-
+package struct PlanForecast: Sendable {
     /// Of one slot for one image; nil where no image of the sample was recognised.
     package let secondsPerImage: PlanEstimate?
     /// Of Tesseract's workers, without a fallback engine's own time.
@@ -87,7 +81,7 @@ package struct PlanForecast: Hashable, Sendable {
     /// The forecast of a fallback engine's work on all images.
     package let secondReadings: PlanReadings
     /// Failures of the sample by their names, the most frequent first.
-    package let failures: [FailureCount]
+    package let failures: [(name: String, count: Int)]
     let sampleCount: Int
     /// The images that it is for.
     let imageCount: Double
@@ -122,10 +116,8 @@ package struct PlanForecast: Hashable, Sendable {
         cpuSecondsPerPage = pageCount > 0 ? timed.reduce(0) { $0 + $1.cpuSeconds } / Double(pageCount) : nil
         let failed = measurements.compactMap(\.failure)
         failedShare = measurements.isEmpty ? 0 : Double(failed.count) / Double(measurements.count)
-        failures = Dictionary(grouping: failed, by: \.code.name).map {
-            FailureCount(name: $0.key, count: $0.value.count)
-        }
-        .sorted { ($1.count, $0.name) < ($0.count, $1.name) }
+        failures = Dictionary(grouping: failed, by: \.code.name).map { (name: $0.key, count: $0.value.count) }
+            .sorted { ($1.count, $0.name) < ($0.count, $1.name) }
         secondsPerImage = Self.mean(times)
         // A failed image costs next to nothing; the others are what takes the time.
         let recognised = self.imageCount * (1 - failedShare)

@@ -83,14 +83,8 @@ struct RunInput: Sendable {
 
     /// Whether a file is one of the named sources, by any path.
     func names(_ file: [UInt8]) -> Bool {
-        guard let wanted = Self.resolved(file) else { return false }
-        return (named + [manifest].compactMap(\.self)).contains { Self.resolved($0) == wanted }
-    }
-
-    private static func resolved(_ path: [UInt8]) -> [UInt8]? {
-        guard let buffer = CPath.with(path, { realpath($0, nil) }) else { return nil }
-        defer { free(buffer) }
-        return UnsafeBufferPointer(start: buffer, count: strlen(buffer)).map { UInt8(bitPattern: $0) }
+        guard let wanted = DataDirectories.resolved(file) else { return false }
+        return (named + [manifest].compactMap(\.self)).contains { DataDirectories.resolved($0) == wanted }
     }
 
     /// What is named and is not there, in order.
