@@ -44,13 +44,15 @@ import Testing
         #expect(try NodeConfiguration.parse(bytes: Array(uncommented.utf8), path: "x") == NodeConfiguration())
     }
 
+    @Test func `explains every key in the line above it`() throws {
+        let lines: [Substring] = try Self.example().split(separator: "\n", omittingEmptySubsequences: false)
+        for (above, line) in zip(lines, lines.dropFirst()) where line.contains(#/^# [a-z_]+ = /#) {
+            #expect(above.hasPrefix("# "), "\(line)")
+        }
+    }
+
     @Test func `has no line longer than 120 characters`() throws {
         for line in try Self.example().split(separator: "\n") { #expect(line.count <= 120, "\(line)") }
     }
 
-    @Test func `every key has one line of documentation`() {
-        for key in ConfigurationKey.all {
-            #expect(!key.documentation.isEmpty && !key.documentation.contains("\n"), "\(key.qualifiedName)")
-        }
-    }
 }

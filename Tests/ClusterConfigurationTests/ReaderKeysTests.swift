@@ -29,7 +29,9 @@ import Testing
         let documented = example.split(separator: "\n").filter { $0.contains(#/^#   [a-z_]+ = /#) }.map {
             String($0.dropFirst(4))
         }
-        #expect(documented == ConfigurationKey.reader.map { "\($0.name) = \($0.text(of: NodeConfiguration()))" })
+        #expect(
+            documented == ConfigurationKey.readerKeys("NAME").map { "\($0.name) = \($0.text(of: NodeConfiguration()))" }
+        )
     }
 
     @Test func `reads an endpoint, a program and settings of the installed reader`() throws {

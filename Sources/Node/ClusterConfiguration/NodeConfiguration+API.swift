@@ -17,14 +17,11 @@ extension NodeConfiguration {
 extension ConfigurationKey {
     static let api: [ConfigurationKey] = [
         ConfigurationKey(
-            "api", "sources", .texts(\.api.sources, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
-            "folders, buckets and web servers that API callers may read from"),
+            "api", "sources", .texts(\.api.sources, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
         ConfigurationKey(
-            "api", "sinks", .texts(\.api.sinks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
-            "folders and buckets that API callers may use as sinks"),
+            "api", "sinks", .texts(\.api.sinks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
         ConfigurationKey(
             "api", "webhooks",
-            .texts(\.api.webhooks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
-            "web servers that API callers may have notified"),
+            .texts(\.api.webhooks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
     ]
 }

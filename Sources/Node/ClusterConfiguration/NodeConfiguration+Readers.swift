@@ -93,70 +93,40 @@ extension NodeConfiguration {
 }
 
 extension ConfigurationKey {
-    /// The keys of a reader, as cluster.conf.example has them.
-    package static let reader: [ConfigurationKey] = readerKeys("NAME")
 
     /// The keys of the table `[readers.NAME]`. They set `draftReader`, which the table's end makes a reader.
-    static func readerKeys(_ name: String) -> [ConfigurationKey] {
+    package static func readerKeys(_ name: String) -> [ConfigurationKey] {
         let table = "readers.\(name)"
         return [
+            ConfigurationKey(table, "command", .texts(\.draftReader.command, .words, atMost: 64)),
+            ConfigurationKey(table, "url", .text(\.draftReader.url, .storeURL)),
+            ConfigurationKey(table, "model", .text(\.draftReader.model, .words)),
+            ConfigurationKey(table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true))),
+            ConfigurationKey(table, "preset", .oneOf(\.draftReader.preset)),
+            ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words)),
+            ConfigurationKey(table, "answer_tokens", .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000)),
+            ConfigurationKey(table, "image_side", .integerOrZero(\.draftReader.imageSidePixels, 256...32_767)),
+            ConfigurationKey(table, "answer_format", .oneOf(\.draftReader.answerFormat)),
             ConfigurationKey(
-                table, "command", .texts(\.draftReader.command, .words, atMost: 64),
-                "a program that implements the fallback engine protocol, and its arguments"),
-            ConfigurationKey(
-                table, "url", .text(\.draftReader.url, .storeURL), "an OpenAI-compatible endpoint, with /v1"),
-            ConfigurationKey(table, "model", .text(\.draftReader.model, .words), "model name at the endpoint"),
-            ConfigurationKey(
-                table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true)),
-                "file containing the endpoint's API key"),
-            ConfigurationKey(
-                table, "preset", .oneOf(\.draftReader.preset), "the model or service whose settings are the defaults"),
-            ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words), "prompt sent to the model"),
-            ConfigurationKey(
-                table, "answer_tokens", .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000),
-                "maximum tokens per response"),
-            ConfigurationKey(
-                table, "image_side", .integerOrZero(\.draftReader.imageSidePixels, 256...32_767),
-                "longer side of the page image in pixels"),
-            ConfigurationKey(
-                table, "answer_format", .oneOf(\.draftReader.answerFormat), "markup of the model's answers"),
-            ConfigurationKey(
-                table, "request", .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount),
-                "fields added to each request"),
+                table, "request", .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount)),
             ConfigurationKey(
                 table, "omit",
                 .texts(
-                    \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount),
-                "fields left out of each request"),
+                    \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount)
+            ),
             ConfigurationKey(
-                table, "languages", .texts(\.draftReader.languages, .language(mayBeEmpty: false), atMost: 200),
-                "languages that the engine supports"),
+                table, "languages", .texts(\.draftReader.languages, .language(mayBeEmpty: false), atMost: 200)),
+            ConfigurationKey(table, "parallel", .integer(\.draftReader.parallelCount, 0...256)),
             ConfigurationKey(
-                table, "parallel", .integer(\.draftReader.parallelCount, 0...256),
-                "pages processed concurrently; 0 lets the node choose"),
+                table, "page_timeout", .duration(\.draftReader.pageTimeout, .seconds(1) ... .seconds(3_600))),
+            ConfigurationKey(table, "price_per_page", .decimal(\.draftReader.pagePrice, 0...1_000)),
+            ConfigurationKey(table, "price_per_million_input_tokens", .decimal(\.draftReader.inputPrice, 0...100_000)),
             ConfigurationKey(
-                table, "page_timeout", .duration(\.draftReader.pageTimeout, .seconds(1) ... .seconds(3_600)),
-                "timeout per page, including waits"),
-            ConfigurationKey(
-                table, "price_per_page", .decimal(\.draftReader.pagePrice, 0...1_000), "price per page in dollars"),
-            ConfigurationKey(
-                table, "price_per_million_input_tokens", .decimal(\.draftReader.inputPrice, 0...100_000),
-                "price per million input tokens in dollars"),
-            ConfigurationKey(
-                table, "price_per_million_output_tokens", .decimal(\.draftReader.outputPrice, 0...100_000),
-                "price per million output tokens in dollars"),
-            ConfigurationKey(
-                table, "spending_limit", .limit(\.draftReader.spendingLimit, 0...1_000_000),
-                "spending limit in dollars for this node, or \"none\"; required with key_file"),
-            ConfigurationKey(
-                table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40)),
-                "memory limit per process of the program"),
-            ConfigurationKey(
-                table, "sandbox", .oneOf(\.draftReader.sandbox),
-                "whether the program is sandboxed from the network, writing and other processes"),
-            ConfigurationKey(
-                table, "readable", .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64),
-                "additional files and directories that the program may read"),
+                table, "price_per_million_output_tokens", .decimal(\.draftReader.outputPrice, 0...100_000)),
+            ConfigurationKey(table, "spending_limit", .limit(\.draftReader.spendingLimit, 0...1_000_000)),
+            ConfigurationKey(table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40))),
+            ConfigurationKey(table, "sandbox", .oneOf(\.draftReader.sandbox)),
+            ConfigurationKey(table, "readable", .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64)),
         ]
     }
 }

@@ -42,52 +42,27 @@ extension NodeConfiguration {
 
 extension ConfigurationKey {
     static let stores: [ConfigurationKey] = [
-        ConfigurationKey(
-            "s3", "endpoint", .text(\.s3.endpoint, .storeURL), "endpoint of an S3-compatible object store"),
-        ConfigurationKey("s3", "region", .text(\.s3.region, .label(mayBeEmpty: true)), "region of the buckets"),
-        ConfigurationKey(
-            "s3", "path_style", .flag(\.s3.usesPathStyle),
-            "whether to use path-style instead of virtual-hosted-style URLs"
-        ),
-        ConfigurationKey(
-            "s3", "requester_pays", .flag(\.s3.isRequesterPays),
-            "whether to accept the charges of Requester Pays buckets"),
-        ConfigurationKey("s3", "anonymous", .flag(\.s3.isAnonymous), "whether requests are sent unsigned"),
-        ConfigurationKey(
-            "s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024),
-            "maximum concurrent requests per endpoint"),
-        ConfigurationKey(
-            "s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL), "endpoint for gs:// instead of Google's"),
+        ConfigurationKey("s3", "endpoint", .text(\.s3.endpoint, .storeURL)),
+        ConfigurationKey("s3", "region", .text(\.s3.region, .label(mayBeEmpty: true))),
+        ConfigurationKey("s3", "path_style", .flag(\.s3.usesPathStyle)),
+        ConfigurationKey("s3", "requester_pays", .flag(\.s3.isRequesterPays)),
+        ConfigurationKey("s3", "anonymous", .flag(\.s3.isAnonymous)),
+        ConfigurationKey("s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024)),
+        ConfigurationKey("s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL)),
 
+        ConfigurationKey("http", "per_host", .integer(\.http.perHostCount, 1...256)),
         ConfigurationKey(
-            "http", "per_host", .integer(\.http.perHostCount, 1...256), "maximum concurrent requests per web server"),
+            "http", "connect_timeout", .duration(\.http.connectTimeout, .milliseconds(100) ... .seconds(300))),
         ConfigurationKey(
-            "http", "connect_timeout", .duration(\.http.connectTimeout, .milliseconds(100) ... .seconds(300)),
-            "connection timeout"),
+            "http", "stall_timeout", .duration(\.http.stallTimeout, .milliseconds(100) ... .seconds(3_600))),
+        ConfigurationKey("http", "max_redirects", .integer(\.http.maxRedirects, 0...20)),
+        ConfigurationKey("http", "attempts", .integer(\.http.attempts, 1...20)),
+        ConfigurationKey("http", "credentials_file", .text(\.http.credentialsFile, .path(mayBeEmpty: true))),
+        ConfigurationKey("http", "listen", .text(\.http.listen, .address)),
         ConfigurationKey(
-            "http", "stall_timeout", .duration(\.http.stallTimeout, .milliseconds(100) ... .seconds(3_600)),
-            "idle time after which a transfer is aborted and resumed"),
-        ConfigurationKey(
-            "http", "max_redirects", .integer(\.http.maxRedirects, 0...20), "maximum redirects per request"),
-        ConfigurationKey(
-            "http", "attempts", .integer(\.http.attempts, 1...20),
-            "maximum consecutive attempts for an object without progress"),
-        ConfigurationKey(
-            "http", "credentials_file", .text(\.http.credentialsFile, .path(mayBeEmpty: true)),
-            "file containing passwords and headers for web servers"),
-        ConfigurationKey("http", "listen", .text(\.http.listen, .address), "address of this node's dashboard"),
-        ConfigurationKey(
-            "http", "names",
-            .texts(\.http.names, .label(mayBeEmpty: false), atMost: NodeConfiguration.Web.nameCount),
-            "host names under which the dashboard may be reached"),
-        ConfigurationKey(
-            "http", "token_file", .text(\.http.tokenFile, .path(mayBeEmpty: true)),
-            "file containing the dashboard's access tokens"),
-        ConfigurationKey(
-            "http", "certificate", .text(\.http.certificateFile, .path(mayBeEmpty: true)),
-            "TLS certificate of the dashboard"),
-        ConfigurationKey(
-            "http", "key", .text(\.http.certificateKeyFile, .path(mayBeEmpty: true)),
-            "private key of that certificate"),
+            "http", "names", .texts(\.http.names, .label(mayBeEmpty: false), atMost: NodeConfiguration.Web.nameCount)),
+        ConfigurationKey("http", "token_file", .text(\.http.tokenFile, .path(mayBeEmpty: true))),
+        ConfigurationKey("http", "certificate", .text(\.http.certificateFile, .path(mayBeEmpty: true))),
+        ConfigurationKey("http", "key", .text(\.http.certificateKeyFile, .path(mayBeEmpty: true))),
     ]
 }

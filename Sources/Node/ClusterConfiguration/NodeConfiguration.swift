@@ -1,7 +1,6 @@
 // What an operator may set, typed and checked.
 //
-// The initial value of each property is its default: `ConfigurationKey` renders the documented defaults from here, and
-// cluster.conf.example is tested against both.
+// The initial value of each property is its default, against which cluster.conf.example is tested.
 
 import ClusterModel
 
