@@ -311,8 +311,8 @@ let package = Package(
             uses:
                 """
                 ClusterModel Coordination ImageSources Ledger Logging Membership NodeCluster NodeCore NodeSupport
-                OCR ObjectStorage PageFormats Readers ResultDatabases ServiceLifecycle Submission SystemSupport
-                Transport Wire WorkerMain WorkerPool
+                OCR ObjectStorage PageFormats Readers ResultDatabases ServiceLifecycle Submission SwiftProtobuf
+                SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeServices",

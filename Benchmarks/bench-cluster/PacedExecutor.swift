@@ -3,9 +3,9 @@
 internal import ClusterModel
 import Dispatch
 import NodeEngine
-import NodeSupport
 import Synchronization
 internal import Wire
+internal import WorkerPool
 
 /// Ends every assignment with a result that is made, not recognised: at once, or after its duration, one at a time in each slot.
 ///
@@ -74,16 +74,16 @@ final class PacedExecutor: SlotExecutor {
         for (slot, assignment) in left { onOutcome(slot, assignment, .returned) }
     }
 
-    func reports() -> [SlotReport] {
+    func reports() -> [SlotStatistics] {
         slots.withLock { slots in
             slots.map { slot in
                 let running = slot.assignments.first
                 let nanoseconds = DispatchTime.now().uptimeNanoseconds - slot.startedAt.uptimeNanoseconds
-                return SlotReport(
-                    state: running == nil ? "idle" : "busy", processID: nil, job: running?.key,
-                    source: running?.specification.source,
-                    runningSeconds: running == nil ? nil : Double(nanoseconds) / 1e9, jobsDone: slot.jobsDone,
-                    rssBytes: nil, language: nil)
+                var report = SlotStatistics()
+                (report.state, report.jobsDone) = (running == nil ? .idle : .busy, slot.jobsDone)
+                (report.job, report.source) = (running?.key, running?.specification.source)
+                if running != nil { report.jobStarted = MonotonicClock.now + .nanoseconds(-Int64(nanoseconds)) }
+                return report
             }
         }
     }

@@ -44,7 +44,7 @@ import Wire
 
     private func calls(_ number: UInt64, to endpoint: Endpoint?) throws -> (SourcePeerCalls, PeerClients) {
         let clients = try PeerClients(node: Self.id(number), keyring: Self.keyring)
-        return (SourcePeerCalls(clients) { _ in endpoint.map { .at($0) } ?? .gone("dead") }, clients)
+        return (SourcePeerCalls { _ in endpoint.map { .at($0, clients) } ?? .gone("dead") }, clients)
     }
 
     /// Those of a node that knows of files only.

@@ -89,6 +89,7 @@ package final class AddressWatch: Sendable {
     /// Why they do not; nil when they do, or nobody has tried.
     package var problem: String? { state.withLock { $0.choice.problem?.text($0.choice.advertised) } }
 
+    /// Whether that problem is only that datagrams are lost.
     package var lacksOnlyDatagrams: Bool {
         guard case .unreachable(let problem)? = state.withLock({ $0.choice.problem }) else { return false }
         return problem.tcp == nil && problem.udp != nil
@@ -196,7 +197,8 @@ package final class AddressWatch: Sendable {
         PeerRoute(to: peer, from: HostAddress.local(toward: peer))
     }
 
-    private static func resolve(_ text: String, port: UInt16) async throws(TransportFailure) -> Endpoint {
+    /// The first address of "HOST[:PORT]".
+    static func resolve(_ text: String, port: UInt16) async throws(TransportFailure) -> Endpoint {
         guard let endpoint = try await HostAddress(text, defaultPort: port).resolve().get().first else {
             throw TransportFailure(.unknownHost, "\(text) cannot be resolved")
         }

@@ -15,58 +15,12 @@ import Synchronization
 import Transport
 import Wire
 
-/// What the rest of the node gives to its cluster part.
-package struct ClusterParts: Sendable {
-    package let costs: CostTracker
-    package let departure: Departure
-    package let tell: @Sendable (CoordinatorInput) -> Void
-    let onTurn: @Sendable (Membership, Instant) -> Void
-    package let answers: PeerHandlers
-    package let open: @Sendable (PeerAccess) -> Void
-
-    /// - Parameters:
-    ///   - tell: posts to the coordination core.
-    ///   - onTurn: called after every turn of the gossip thread.
-    ///   - answers: the handlers of calls from other nodes.
-    ///   - open: called once, as soon as those handlers can work.
-    package init(
-        costs: CostTracker, departure: Departure, tell: @escaping @Sendable (CoordinatorInput) -> Void,
-        onTurn: @escaping @Sendable (Membership, Instant) -> Void, answers: PeerHandlers,
-        open: @escaping @Sendable (PeerAccess) -> Void
-    ) {
-        self.costs = costs
-        self.departure = departure
-        self.tell = tell
-        self.onTurn = onTurn
-        self.answers = answers
-        self.open = open
-    }
-}
-
-/// What the handlers of calls from other nodes need of the cluster part.
-package struct PeerAccess: Sendable {
-    package let cluster: ClusterIdentity
-    package let loop: GossipLoop
-    package let keys: KeyringStore
-    package let feed: MemberFeed
-    package let address: AddressWatch
-    /// Counts requests and messages that could not be decoded.
-    package let malformed: Tally
-}
-
-/// What the cluster part is made with; from the options and the ledger.
-package struct ClusterSettings: Sendable {
-    package var identity: MemberIdentity
-    package var facts: NodeFacts
-    package var options: NodeOptions
-}
-
 package final class Cluster: Sendable {
     static let defaultPort: UInt16 = 7_400
     static let protocolVersions: ClosedRange<UInt32> = 1...1
 
     package let identity: MemberIdentity
-    let clusterIdentity: ClusterIdentity
+    package let clusterIdentity: ClusterIdentity
     /// Where other nodes reach this one.
     package var endpoint: Endpoint { address.endpoint }
     package let loop: GossipLoop
@@ -75,29 +29,35 @@ package final class Cluster: Sendable {
     package let feed: MemberFeed
 
     private let server: PeerServer
-    private let malformed: Tally
     private let calls: PeerCalls
-    private let options: NodeOptions
     private let logger: Logger
     private let joinState: JoinState
     private let latestMembership = Mutex(Finding.unknown("this node has stopped"))
     private let search: SeedSearch
-    private let address: AddressWatch
-    private let keyless = KeylessMembers()
+    private let seedCheck: SeedCheck
+    package let address: AddressWatch
+    /// Counts requests and messages that were not within the rules.
+    package let malformed = Tally()
+    /// Members that are there and with which this node has no key in common.
+    private let keyless = Mutex<Set<NodeID>>([])
 
     // MARK: Start
 
     /// Binds the ports and begins to gossip.
     ///
     /// - Parameters:
-    ///   - parts: what answers other nodes.
+    ///   - tell: posts to the coordination core.
+    ///   - onTurn: called after every turn of the gossip thread.
+    ///   - answers: the handlers of calls from other nodes.
+    ///   - open: called once, as soon as those handlers can work.
     ///   - onFatal: called when the node has to end: another process has its identity, or `node join` was refused.
-    package static func start(
-        _ settings: ClusterSettings, logger: Logger,
-        parts: ClusterParts,
-        onFatal: @escaping @Sendable (OperationError) -> Void
-    ) async throws -> Cluster {
-        let options = settings.options
+    package init(
+        _ node: NodeFacts, _ options: NodeOptions, logger: Logger, costs: CostTracker, departure: Departure,
+        tell: @escaping @Sendable (CoordinatorInput) -> Void, onTurn: @escaping @Sendable (Membership, Instant) -> Void,
+        answers: PeerHandlers, open: (Cluster) -> Void, onFatal: @escaping @Sendable (OperationError) -> Void
+    ) async throws {
+        self.logger = logger
+        identity = MemberIdentity(id: node.id, boot: node.boot, session: .random(in: 0 ... .max))
         let seeds = try await SeedSearch.Seeds(options, logger)
         let remembered = ClusterFiles.members(directory: options.dataDirectory)
         let expected = seeds.addresses + remembered.map(\.endpoint).filter { !$0.isLoopback }
@@ -108,41 +68,39 @@ package final class Cluster: Sendable {
         if let exposure = ClusterFiles.exposure(directory: options.dataDirectory, file: options.keyFile) {
             logger.warning("\(exposure)")
         }
-        let clusterIdentity = ClusterIdentity(
-            name: options.clusterName, shardCount: options.layout.count, protocolVersions: protocolVersions)
-        let clients: PeerClients
+        clusterIdentity = ClusterIdentity(name: options.clusterName, shardCount: options.layout.count)
         do throws(TransportFailure) {
-            clients = try PeerClients(node: settings.identity.id, keyring: keyring)
+            clients = try PeerClients(node: node.id, keyring: keyring)
         } catch {
             throw OperationError(error.message, hint: error.hint)
         }
 
         let (server, socket, bound) = try await listening.bind { endpoint throws(TransportFailure) in
-            try PeerServer(endpoint: endpoint, node: settings.identity.id, keyring: keyring, answers: parts.answers)
+            try PeerServer(endpoint: endpoint, node: node.id, keyring: keyring, answers: answers)
         }
-        let address = try await AddressWatch(
-            listen: bound, configured: options.advertise, seeds: expected, node: settings.identity.id, logger)
+        self.server = server
+        address = try await AddressWatch(
+            listen: bound, configured: options.advertise, seeds: expected, node: node.id, logger)
         let advertised = address.endpoint
-        let joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
-        let calls = PeerCalls(
+        joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
+        calls = PeerCalls(
             clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
         let posting = GossipLoopReference()
 
-        let feed = MemberFeed(
-            isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: parts.costs,
-            departure: parts.departure,
-            now: { posting.loop?.now ?? .origin }, tell: parts.tell)
-        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: settings.identity, feed: feed)
-        let loop = GossipLoop(
+        feed = MemberFeed(
+            isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: costs, departure: departure,
+            now: { posting.loop?.now ?? .origin }, tell: tell)
+        seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
+        loop = GossipLoop(
             socket: socket,
             hooks: GossipHooks(
-                carryOut: { effect in
+                carryOut: { [address, calls] effect in
                     guard let refusal = address.refusal(of: effect) else {
                         return calls.carryOut(effect) { posting.loop?.post($0) }
                     }
                     posting.loop?.post(refusal)
                 },
-                onEvent: { event, names in
+                onEvent: { [address, joinState, feed, seedCheck, calls] event, names in
                     MembershipLog.note(event, names, to: logger)
                     address.note(event)
                     joinState.note(event)
@@ -155,8 +113,8 @@ package final class Cluster: Sendable {
                         calls.dropSeeds()
                     }
                 },
-                onMembers: { feed.take($0) },
-                onTurn: parts.onTurn,
+                onMembers: { [feed] in feed.take($0) },
+                onTurn: onTurn,
                 onRefusal: { duplicate in
                     do throws(OperationError) {
                         try ClusterFiles.write(double: duplicate.otherEndpoint, directory: options.dataDirectory)
@@ -164,9 +122,9 @@ package final class Cluster: Sendable {
                         logger.warning("\(error.message)")
                     }
                     onFatal(Self.failure(duplicate, options.dataDirectory))
-                }, maySend: { address.maySend($0, to: $1) }))
+                }, maySend: { [address] in address.maySend($0, to: $1) }))
         posting.set(loop)
-        let keys = KeyringStore(keyring, directory: options.dataDirectory) { ring in
+        keys = KeyringStore(keyring, directory: options.dataDirectory) { [loop, clients] ring in
             loop.replace(keyring: ring)
             do throws(TransportFailure) {
                 try clients.replace(keyring: ring)
@@ -175,69 +133,35 @@ package final class Cluster: Sendable {
                 logger.error("the new keys cannot be used over TCP: \(error)")
             }
         }
-        let access = PeerAccess(
-            cluster: clusterIdentity, loop: loop, keys: keys, feed: feed, address: address, malformed: Tally())
-        let identity = settings.identity
+        search = SeedSearch(
+            seeds, cluster: options.clusterName, identity: identity, endpoint: { [address] in address.endpoint }, logger
+        )
         address.start(
             AddressWatch.Parts(
                 gossip: loop,
-                callBack: {
+                callBack: { [self] in
                     await CallBack.ask($0, clients: clients, cluster: clusterIdentity, identity: identity, at: $1)
                 },
-                reconnect: { await keys.withCurrent { try? clients.replace(keyring: $0) } }))
-        parts.open(access)
+                reconnect: { [self] in await keys.withCurrent { try? clients.replace(keyring: $0) } }))
+        open(self)
         let configuration = options.membership
         let facts = MemberFacts(
-            name: settings.facts.name, endpoint: advertised, zone: options.zone, version: NodeFacts.version)
-        loop.start(keyring: keyring, cluster: clusterIdentity) { now in
+            name: node.name, endpoint: advertised, zone: options.zone, version: NodeFacts.version)
+        loop.start(keyring: keyring, cluster: clusterIdentity) { [clusterIdentity, identity] now in
             Membership(
                 configuration: configuration, cluster: clusterIdentity, identity: identity, facts: facts,
                 seed: identity.session ^ identity.id.bits.low, at: now)
         }
         if options.isJoining { await calls.keep(seeds: options.seeds) }
-        let cluster = Cluster(
-            identity: identity, clusterIdentity: clusterIdentity, loop: loop, clients: clients,
-            keys: keys, feed: feed, server: server,
-            malformed: access.malformed, calls: calls, options: options, logger: logger, joinState: joinState,
-            search: SeedSearch(
-                seeds, cluster: options.clusterName, identity: identity, endpoint: { address.endpoint }, logger),
-            address: address)
-        cluster.begin(remembering: remembered)
-        logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
-        return cluster
-    }
-
-    private init(
-        identity: MemberIdentity, clusterIdentity: ClusterIdentity, loop: GossipLoop,
-        clients: PeerClients, keys: KeyringStore, feed: MemberFeed, server: PeerServer,
-        malformed: Tally, calls: PeerCalls, options: NodeOptions,
-        logger: Logger, joinState: JoinState, search: SeedSearch, address: AddressWatch
-    ) {
-        self.address = address
-        self.identity = identity
-        self.clusterIdentity = clusterIdentity
-        self.loop = loop
-        self.clients = clients
-        self.keys = keys
-        self.feed = feed
-        self.server = server
-        self.malformed = malformed
-        self.calls = calls
-        self.options = options
-        self.logger = logger
-        self.joinState = joinState
-        self.search = search
-    }
-
-    /// - Parameter remembered: the members of the previous run; a restarted node needs no seed.
-    private func begin(remembering remembered: [RememberedMember]) {
         search.start(loop, keys: keys, joinState: joinState)
+        // A restarted node needs no seed: it has the members of its previous run.
         if !remembered.isEmpty { loop.post(.rejoin(remembered)) }
         feed.start(loop)
         if options.isJoining, !search.seeds.addresses.isEmpty, search.seeds.addresses.allSatisfy(address.isOwn) {
             logger.warning("every seed is this node's own address: it stays alone until another node joins it")
         }
         if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
+        logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
     }
 
     // MARK: Messages
@@ -257,14 +181,10 @@ package final class Cluster: Sendable {
             request, estimatedByteCount: messages.reduce(0) { $0 + $1.approximateByteCount },
             mayStream: !messages.contains(where: \.isLinkProbe), at: endpoint, member: peer,
             timeout: Self.deliveryTimeout)
-        switch result {
-        case .success(let answer):
-            keyless.note(peer, isKeyless: false)
-            return answer.busy ? .busy : .taken
-        case .failure(let failure):
-            keyless.note(peer, isKeyless: failure.kind == .wrongKey)
-            return .failed
-        }
+        let isKeyless: Bool = if case .failure(let failure) = result { failure.kind == .wrongKey } else { false }
+        keyless.withLock { if isKeyless { $0.insert(peer) } else { $0.remove(peer) } }
+        guard case .success(let answer) = result else { return .failed }
+        return answer.busy ? .busy : .taken
     }
 
     // MARK: Status
@@ -289,16 +209,8 @@ package final class Cluster: Sendable {
         return finding
     }
 
-    /// Why other nodes cannot reach this node at its advertised address; nil if they can, or if none has tried.
-    package var addressProblem: String? { address.problem }
-
-    /// Whether that problem is only that datagrams are lost.
-    package var lacksOnlyDatagrams: Bool { address.lacksOnlyDatagrams }
     /// Members with which it has no key in common.
-    package var keylessMembers: [String] { keyless.members.map { feed.name(of: $0) }.sorted() }
-
-    /// Requests and messages that were not within the rules.
-    package var malformedCount: Int { Int(clamping: malformed.value) }
+    package var keylessMembers: [String] { keyless.withLock { $0 }.map { feed.name(of: $0) }.sorted() }
 
     /// Connections that were refused or failed, by reason.
     package var refusedConnections: [String: UInt64] {
@@ -362,7 +274,6 @@ package final class Cluster: Sendable {
                 "joined through \(joined.through), but \(problem)", hint: Self.addressHint, kind: .incomplete,
                 code: "address")
         }
-        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
         if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.timeout)) {
             throw OperationError(
                 "joined through \(joined.through), but \(problem)",
@@ -395,13 +306,10 @@ package final class Cluster: Sendable {
     }
 }
 
-extension ClusterSettings {
-    /// Those of a process that has just started: its identity is new.
-    package init(_ facts: NodeFacts, _ options: NodeOptions) {
-        var random = SystemRandomNumberGenerator()
-        self.init(
-            identity: MemberIdentity(id: facts.id, boot: facts.boot, session: random.next()), facts: facts,
-            options: options)
+extension ClusterIdentity {
+    /// That of a cluster of this release.
+    init(name: String, shardCount: Int) {
+        self.init(name: name, shardCount: shardCount, protocolVersions: Cluster.protocolVersions)
     }
 }
 

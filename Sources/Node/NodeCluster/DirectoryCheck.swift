@@ -32,8 +32,7 @@ package enum DirectoryCheck {
             + ClusterFiles.members(directory: directory).map(\.endpoint)
         guard !endpoints.isEmpty else { return }
         logger.info("\(copyEvidence): checking whether node \(id) is running elsewhere")
-        let cluster = ClusterIdentity(
-            name: options.clusterName, shardCount: options.layout.count, protocolVersions: Cluster.protocolVersions)
+        let cluster = ClusterIdentity(name: options.clusterName, shardCount: options.layout.count)
         let former: PreviousIdentity
         do throws(TransportFailure) {
             former = try PreviousIdentity(id, cluster: cluster, keyring: keyring)
@@ -56,16 +55,14 @@ package enum DirectoryCheck {
         _ options: NodeOptions, _ id: NodeID, runningAt endpoint: Endpoint, _ logger: Logger
     ) throws {
         do throws(LedgerError) {
-            _ = try LedgerAdoption.takeOver(directory: options.dataDirectory)
-        } catch {
-            guard error.kind == .corrupt else {
-                throw OperationError(ledger: error)
-            }
             do throws(LedgerError) {
-                try LedgerRenewal.setAside(options, because: error.message, logger)
+                _ = try LedgerAdoption.takeOver(directory: options.dataDirectory)
             } catch {
-                throw OperationError(error.message, hint: error.hint)
+                guard error.kind == .corrupt else { throw error }
+                try LedgerRenewal.setAside(options, because: error.message, logger)
             }
+        } catch {
+            throw OperationError(ledger: error)
         }
         try ClusterFiles.forgetIdentity(directory: options.dataDirectory)
         logger.warning(

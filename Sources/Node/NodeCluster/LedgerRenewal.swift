@@ -8,16 +8,8 @@ import Logging
 import NodeSupport
 import Synchronization
 
-/// Whether, and why, the node is to end and start again with a new ledger.
-package final class LedgerRenewal: Sendable {
-    private let wanted = Mutex<String?>(nil)
-
-    package init() {}
-
-    /// Why the ledger is to be set aside; nil if it is not.
-    package var reason: String? { wanted.withLock { $0 } }
-
-    package func want(_ reason: String) { wanted.withLock { if $0 == nil { $0 = reason } } }
+/// Opens a node's ledger, and replaces one that is damaged.
+package enum LedgerRenewal {
 
     /// Whether other nodes are known that may hold what this one's ledger did.
     package static func isPossible(_ options: NodeOptions) -> Bool {
@@ -30,29 +22,28 @@ package final class LedgerRenewal: Sendable {
         logger.critical("\(reason): the ledger was moved to \(location); rebuilding it from the other nodes")
     }
 
-    /// Opens the ledger; a damaged one is set aside where others hold what it held.
-    package static func open(_ options: NodeOptions, _ logger: Logger) throws(LedgerError) -> SQLiteLedger {
-        let identity: NodeID?
-        do throws(OperationError) {
-            identity = try ClusterFiles.identity(directory: options.dataDirectory)
-        } catch {
-            throw LedgerError(.ioError, error.message, hint: error.hint)
+    /// Opens the ledger and chooses the boot of this run. A damaged ledger is set aside where others hold what it held.
+    package static func open(_ options: NodeOptions, _ logger: Logger) throws(LedgerError) -> (SQLiteLedger, Boot) {
+        let directory: String = options.dataDirectory
+        let identity: NodeID? = try besideLedger { () throws(OperationError) in
+            try ClusterFiles.identity(directory: directory)
         }
         let ledger: SQLiteLedger
         do throws(LedgerError) {
-            ledger = try SQLiteLedger(
-                directory: options.dataDirectory, layout: options.layout, identity: identity)
+            ledger = try SQLiteLedger(directory: directory, layout: options.layout, identity: identity)
         } catch {
             guard error.kind == .corrupt, isPossible(options) else { throw error }
             try setAside(options, because: error.message, logger)
-            ledger = try SQLiteLedger(
-                directory: options.dataDirectory, layout: options.layout, identity: identity)
+            ledger = try SQLiteLedger(directory: directory, layout: options.layout, identity: identity)
         }
-        do throws(OperationError) {
-            try ClusterFiles.write(identity: ledger.nodeID, directory: options.dataDirectory)
-        } catch {
-            throw LedgerError(.ioError, error.message, hint: error.hint)
+        return try besideLedger { () throws(OperationError) in
+            try ClusterFiles.write(identity: ledger.nodeID, directory: directory)
+            return (ledger, try ClusterFiles.boot(ledger: ledger.boot, directory: directory))
         }
-        return ledger
+    }
+
+    /// Uses the files beside the ledger, whose errors count as its own.
+    private static func besideLedger<Value>(_ body: () throws(OperationError) -> Value) throws(LedgerError) -> Value {
+        do { return try body() } catch { throw LedgerError(.ioError, error.message, hint: error.hint) }
     }
 }

@@ -19,11 +19,8 @@ struct ListenAddress {
             do throws(TransportFailure) {
                 // Port 0, "any free one", is no address of a node, only one to listen at.
                 let isAnyPort = text.hasSuffix(":0")
-                let host = try HostAddress(
-                    isAnyPort ? String(text.dropLast(2)) : text, defaultPort: Cluster.defaultPort)
-                guard let endpoint = try await host.resolve().get().first else {
-                    throw TransportFailure(.unknownHost, "\(text) cannot be resolved")
-                }
+                let endpoint: Endpoint = try await AddressWatch.resolve(
+                    isAnyPort ? String(text.dropLast(2)) : text, port: Cluster.defaultPort)
                 return ListenAddress(
                     endpoint: isAnyPort ? endpoint.with(port: 0) : endpoint, mayChoosePort: false)
             } catch {
@@ -31,8 +28,7 @@ struct ListenAddress {
             }
         }
         let keyPath = options.keyFile ?? ClusterFiles.defaultKeyPath(in: options.dataDirectory)
-        let hasKey =
-            access(keyPath, F_OK) == 0 || access(ClusterFiles.keyringPath(in: options.dataDirectory), F_OK) == 0
+        let hasKey = access(keyPath, F_OK) == 0 || ClusterFiles.hasKeyring(directory: options.dataDirectory)
         guard hasKey || !options.seeds.isEmpty else {
             return ListenAddress(endpoint: Endpoint(ipv4: 0x7F00_0001, port: Cluster.defaultPort), mayChoosePort: true)
         }

@@ -12,11 +12,12 @@ package final class FatalErrorHandler: Sendable {
     private struct State {
         var ledger: LedgerError?
         var cluster: OperationError?
+        /// Why the ledger is to be set aside; nil if it is not.
+        var renewal: String?
     }
 
     package let departure = Departure()
     private let state = Mutex(State())
-    private let renewal = LedgerRenewal()
     private let options: NodeOptions
     private let logger: Logger
 
@@ -26,13 +27,13 @@ package final class FatalErrorHandler: Sendable {
     }
 
     /// Whether the node starts again at once, with a new ledger.
-    package var startsAgain: Bool { renewal.reason != nil }
+    package var startsAgain: Bool { state.withLock { $0.renewal != nil } }
 
     /// The step loop has ended by itself.
     func ledgerFailed(_ error: LedgerError) {
         state.withLock { $0.ledger = error }
         logger.critical("the ledger failed, stopping the node: \(error)")
-        if error.kind == .corrupt, LedgerRenewal.isPossible(options) { renewal.want(error.message) }
+        if error.kind == .corrupt { sawDamage(error) }
         departure.request(within: .zero)
     }
 
@@ -45,14 +46,14 @@ package final class FatalErrorHandler: Sendable {
     /// Something that reads beside the loop has seen that the ledger's file is damaged.
     func sawDamage(_ error: LedgerError) {
         guard LedgerRenewal.isPossible(options) else { return }
-        renewal.want(error.message)
+        state.withLock { $0.renewal = $0.renewal ?? error.message }
         departure.request(within: .zero)
     }
 
     /// Once everything has stopped: why the node starts again with a new ledger, nil when it does not. Throws what ended it.
     package func outcome() throws(OperationError) -> String? {
-        if let reason = renewal.reason { return reason }
         let state = state.withLock { $0 }
+        if let reason = state.renewal { return reason }
         if let error = state.ledger { throw OperationError(ledger: error) }
         if let failure = state.cluster { throw failure }
         return nil

@@ -6,7 +6,7 @@ import OCR
 import WorkerPool
 
 /// The models in the directories of a node, as submissions are checked against them.
-package struct InstalledLanguages: LanguageCatalogue {
+package struct InstalledLanguages: Sendable {
     /// Models that a message names.
     private static let shownCount = 40
 
@@ -21,12 +21,15 @@ package struct InstalledLanguages: LanguageCatalogue {
         (self.workers, self.store) = (workers, store)
     }
 
+    /// Names of installed models, sorted.
     package func installed() -> [String] {
         ModelDirectory.installed(in: directory).union(store?.held.map(\.description) ?? []).sorted()
     }
 
+    /// Those of `Profile.lineModels` that are installed.
     package func lineModels() -> [String] { workers.lineModel()?.names ?? [] }
 
+    /// Why a specification cannot be used with a set of models and what to do about it; nil when it can.
     package func complaint(
         about specification: String, models: Profile.ModelSet
     ) -> (message: String, hint: String)? {
@@ -77,6 +80,7 @@ package struct InstalledLanguages: LanguageCatalogue {
         )
     }
 
+    /// The same of a profile, where it needs a model besides those of languages.
     package func complaint(about profile: Profile) -> (message: String, hint: String)? {
         if profile.requiresDetector, !ModelDirectory.hasOrientationModel(in: directory) {
             return missingDetector(

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import NodeSupport
+import WorkerPool
 
 /// Runs assignments on slots and reports each end exactly once, through the closure that it was made with.
 package protocol JobExecutor: Sendable {
@@ -27,7 +28,7 @@ package protocol SlotExecutor: JobExecutor {
     /// Ends what runs at once: what `stop` does with a deadline that has passed, without waiting for it.
     func hasten()
     /// What every slot does now, in the order of the slots.
-    func reports() -> [SlotReport]
+    func reports() -> [SlotStatistics]
     /// Time of all slots since the start; nil where it is not measured.
     func times() -> SlotTimes?
 }

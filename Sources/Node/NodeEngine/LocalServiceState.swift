@@ -19,9 +19,7 @@ package final class LocalServiceState: Sendable {
     }
 
     private let state = Mutex(State())
-    private let cluster: ClusterReference
-
-    package init(_ cluster: ClusterReference) { self.cluster = cluster }
+    let cluster = ClusterReference()
 
     package func note(isDraining: Bool) { change { $0.isDraining = isDraining } }
 

@@ -43,7 +43,7 @@ package final class MachineFaults: Sendable {
     /// Failed starts in a row that close a slot. The first may be the fast engine's fault.
     private static let failedStartCount: Int = 2
 
-    package let usedModels: UsedModels
+    let names: ModelNames
     package let store: ModelStore
     private let workers: WorkerPoolConfiguration
     private let installed: ModelFiles
@@ -61,7 +61,7 @@ package final class MachineFaults: Sendable {
         self.logger = logger
         self.onSlotChange = onSlotChange
         installed = ModelFiles(workers)
-        usedModels = UsedModels(workers)
+        names = ModelNames(workers)
         store = ModelStore(workers)
     }
 
@@ -86,14 +86,11 @@ package final class MachineFaults: Sendable {
         return abilities
     }
 
-    /// Whether jobs of a language can run here now. Does not wait.
-    func canRead(_ language: String, _ set: Profile.ModelSet) -> Bool { abilities.canRead(language, set) }
-
     /// Digests by name: of the language models that were used, and of the line model while it is usable, which tells other
     /// nodes that this one has it. Blocks while a new line model is read.
     package var modelDigests: [String: String] {
-        var digests: [String: String] = usedModels.digests
-        if state.withLock({ $0.broken[.lines] == nil }), let digest = usedModels.names.lineModelDigest {
+        var digests: [String: String] = names.usedDigests
+        if state.withLock({ $0.broken[.lines] == nil }), let digest = names.lineModelDigest {
             for name in workers.lineModel()?.names ?? [] { digests[name] = digest }
         }
         return digests
@@ -155,7 +152,7 @@ package final class MachineFaults: Sendable {
         // Only the temporary node of `run` starts its workers on demand, and it has no peers to compare models with.
         if case .recognised = outcome, !workers.startsOnDemand {
             for model in models(of: assignment.specification.language, assignment.profile.models) {
-                usedModels.note(model.name, model.set)
+                names.noteUse(of: model.name, model.set)
             }
         }
         guard case .failed(let failure) = outcome else { return outcome }

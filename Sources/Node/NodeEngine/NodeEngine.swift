@@ -17,35 +17,13 @@ import Wire
 import WorkerMain
 import WorkerPool
 
-/// What a step loop and its workers are made with.
-package struct NodeEngineParts: Sendable {
+/// A ledger that is open, and what works on it.
+package final class NodeEngine: Sendable {
     package let options: NodeOptions
     package let logger: Logger
-    /// Takes the place of worker processes; for measurements.
-    package let makeExecutor: SlotExecutorFactory?
-    /// Sends the core's messages to other nodes.
-    package let post: PeerSender
-    package let cluster: ClusterReference
+    package let ending: FatalErrorHandler
     /// Told when writes to the ledger or the workers fail, and when they recover.
     package let serviceState: LocalServiceState
-    package let ending: FatalErrorHandler
-
-    package init(
-        options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerSender,
-        cluster: ClusterReference, serviceState: LocalServiceState, ending: FatalErrorHandler
-    ) {
-        self.options = options
-        self.logger = logger
-        self.makeExecutor = makeExecutor
-        self.post = post
-        self.cluster = cluster
-        self.serviceState = serviceState
-        self.ending = ending
-    }
-}
-
-/// A ledger that is open, and what works on it.
-package struct NodeEngine: Sendable {
     package let loop: StepLoop
     package let facts: NodeFacts
     /// Stays locked when the ledger is closed.
@@ -56,15 +34,28 @@ package struct NodeEngine: Sendable {
     package let workerNote: WorkerNote
     package let fallbackEngines: FallbackEngines
     package let gauges: MachineGauges
+    package let waiting = WaitingMeter()
+
+    package var departure: Departure { ending.departure }
+    /// Set once the node's ports are open.
+    package var cluster: ClusterReference { serviceState.cluster }
+
+    /// The label of a node, as far as this one knows it.
+    package func nodeName(_ id: NodeID) -> String { id == facts.id ? facts.name : cluster.name(of: id) }
 
     /// Opens the ledger on the loop's thread and starts the workers; returns after the first commit.
-    package static func start(_ parts: NodeEngineParts) async throws -> NodeEngine {
-        let (options, logger) = (parts.options, parts.logger)
+    ///
+    /// - Parameter makeExecutor: takes the place of worker processes; for measurements.
+    package static func start(_ options: NodeOptions, _ logger: Logger, makeExecutor: SlotExecutorFactory?) async throws
+        -> NodeEngine
+    {
+        let (ending, serviceState) = (FatalErrorHandler(options, logger), LocalServiceState())
+        let sender = PeerSender { await serviceState.cluster.value?.deliver($0, to: $1) ?? .failed }
         let loop = StepLoop(
-            send: { [post = parts.post] in post.post($1, to: $0) },
+            send: { sender.post($1, to: $0) },
             onEvent: { logger.note($0) },
-            onStep: { [departure = parts.ending.departure] in departure.note($0.drain) },
-            onFailing: { [serviceState = parts.serviceState] error in
+            onStep: { ending.departure.note($0.drain) },
+            onFailing: { error in
                 if let error {
                     logger.critical("the ledger cannot be written, the node is not accepting work: \(error)")
                 } else {
@@ -72,26 +63,24 @@ package struct NodeEngine: Sendable {
                 }
                 serviceState.note(isFailing: error != nil)
             },
-            onFailure: { [ending = parts.ending] in ending.ledgerFailed($0) })
+            onFailure: { ending.ledgerFailed($0) })
         let opened = Mutex<NodeEngine?>(nil)
         // One that may find others waits for them before it claims what they may be running.
         let isAlone = options.seeds.isEmpty && ClusterFiles.members(directory: options.dataDirectory).isEmpty
         do {
             try await loop.start { () throws(LedgerError) in
-                let ledger = try LedgerRenewal.open(options, logger)
-                let boot = try boot(ledger, options.dataDirectory)
+                let (ledger, boot) = try LedgerRenewal.open(options, logger)
                 for event in ledger.opening.events { logger.warning("ledger: \(event)") }
-                let engine = try NodeEngine(parts, loop, ledger, boot)
+                let engine = try NodeEngine(options, logger, ending, serviceState, loop, ledger, boot, makeExecutor)
                 engine.executor.start()
                 opened.withLock { $0 = engine }
                 return StepLoop.Parts(
                     ledger: ledger,
                     coordinator: Coordinator(
-                        configuration: configuration(
-                            parts, ledger, boot, engine.fallbackEngines, isAlone: isAlone)),
+                        configuration: engine.configuration(ledger, isAlone: isAlone, hasWorkers: makeExecutor == nil)),
                     executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
                     hasRoom: { FreeSpaceProbe.hasRoom(in: options.dataDirectory) },
-                    abilities: { parts.makeExecutor == nil ? engine.abilities : NodeAbilities() })
+                    abilities: { makeExecutor == nil ? engine.abilities : NodeAbilities() })
             }
         } catch {
             throw OperationError(ledger: error)
@@ -101,53 +90,49 @@ package struct NodeEngine: Sendable {
     }
 
     private init(
-        _ parts: NodeEngineParts, _ loop: StepLoop, _ ledger: SQLiteLedger, _ boot: Boot
+        _ options: NodeOptions, _ logger: Logger, _ ending: FatalErrorHandler, _ serviceState: LocalServiceState,
+        _ loop: StepLoop, _ ledger: SQLiteLedger, _ boot: Boot, _ makeExecutor: SlotExecutorFactory?
     ) throws(LedgerError) {
-        let options = parts.options
+        self.options = options
+        self.logger = logger
+        self.ending = ending
+        self.serviceState = serviceState
         self.loop = loop
         directory = ledger.dataDirectory
-        reader = try LedgerReader(directory: options.dataDirectory) { [ending = parts.ending] in ending.sawDamage($0) }
-        let faults = MachineFaults(options.workers, logger: parts.logger) {
-            [serviceState = parts.serviceState] hasNoWorker in
+        reader = try LedgerReader(directory: options.dataDirectory) { ending.sawDamage($0) }
+        let faults = MachineFaults(options.workers, logger: logger) { hasNoWorker in
             serviceState.note(symptom: hasNoWorker ? .failingWorkers : nil)
             // Any input makes the core check its slots.
             loop.post(.loads([]))
         }
-        workerNote = WorkerNote(parts.logger, faults: faults)
+        workerNote = WorkerNote(logger, faults: faults)
         gauges = MachineGauges { loop.commits.value }
         sources = try NodeSources(
-            options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster,
-            models: faults.usedModels.names, logger: parts.logger)
+            options, node: ledger.nodeID, loop: loop, reader: reader, cluster: serviceState.cluster,
+            models: faults.names, logger: logger)
         fallbackEngines = FallbackEngines(
             options.readers, conditions: options.readerConditions, dataDirectory: options.dataDirectory)
         executor =
-            parts.makeExecutor?(options.workers.slots) { loop.post(.finished($0, $1, $2)) }
+            makeExecutor?(options.workers.slots) { loop.post(.finished($0, $1, $2)) }
             ?? PrefetchingExecutor(
                 pool: Self.pool(
-                    options, node: ledger.nodeID, loop, sources, workerNote, gauges, fallbackEngines, parts.logger),
+                    options, node: ledger.nodeID, loop, sources, workerNote, gauges, fallbackEngines, logger),
                 prefetcher: sources.prefetcher, deduplicator: sources.deduplicator, fallbackEngines: fallbackEngines,
                 faults: faults,
                 fetchCount: PrefetchingExecutor.fetchCount(slots: options.workers.slots),
                 onFetched: { loop.post(.fetched($0, $1)) })
-        var facts = NodeFacts(
-            id: ledger.nodeID, boot: boot, name: options.name, clusterName: options.clusterName,
-            dataDirectory: options.dataDirectory, layout: options.layout,
-            slotCount: options.workers.slots, defaultLanguage: options.defaultLanguage,
-            defaultProfile: options.defaultProfile, engine: Recogniser.engineVersion,
-            instructionSet: Recogniser.instructionSet,
-            processID: getpid(), startedAt: .now, stopDeadline: options.stopDeadline,
-            replicas: options.replicas)
-        (facts.webAddress, facts.isTemporary) = (options.webAddress, options.workers.startsOnDemand)
-        self.facts = facts
+        facts = NodeFacts(
+            options, id: ledger.nodeID, boot: boot, engine: Recogniser.engineVersion,
+            instructionSet: Recogniser.instructionSet)
     }
 
     /// Claims no more, lets slots and requests finish until the stop's deadline, and closes the ledger.
     ///
     /// - Parameter beforeClosing: runs when the slots have stopped.
-    package func stop(_ departure: Departure, _ logger: Logger, beforeClosing: () async -> Void = {}) async {
+    package func stop(beforeClosing: () async -> Void = {}) async {
         loop.post(.stop)
         let deadline = departure.finishingTime
-        await BlockingQueue("stop").run { executor.stop(deadline: deadline) }
+        await BlockingQueue("stop").run { [executor] in executor.stop(deadline: deadline) }
         await departure.waitForRequests()
         await beforeClosing()
         await loop.stop()
@@ -162,30 +147,18 @@ package struct NodeEngine: Sendable {
         return abilities
     }
 
-    private static func boot(_ ledger: SQLiteLedger, _ directory: String) throws(LedgerError) -> Boot {
-        do throws(OperationError) {
-            return try ClusterFiles.boot(ledger: ledger.boot, directory: directory)
-        } catch {
-            throw LedgerError(.ioError, error.message, hint: error.hint)
-        }
-    }
-
-    private static func configuration(
-        _ parts: NodeEngineParts, _ ledger: SQLiteLedger, _ boot: Boot, _ fallbackEngines: FallbackEngines,
-        isAlone: Bool
-    ) -> CoordinatorConfiguration {
-        let options = parts.options
+    private func configuration(_ ledger: SQLiteLedger, isAlone: Bool, hasWorkers: Bool) -> CoordinatorConfiguration {
         var configuration = CoordinatorConfiguration(
-            node: ledger.nodeID, boot: boot, zone: options.zone, slotCount: options.workers.slots,
+            node: ledger.nodeID, boot: facts.boot, zone: options.zone, slotCount: options.workers.slots,
             layout: options.layout, replicas: options.replicas, isAlone: isAlone,
             maximumFailures: options.maximumFailures, maximumInterruptions: options.maximumInterruptions,
             backoffBase: options.backoffBase, backoffCeiling: options.backoffCeiling,
             seed: ledger.nodeID.bits.low ^ ledger.boot.rawValue)
         configuration.sourcePatience = options.sourcePatience
-        if parts.makeExecutor == nil {
+        if hasWorkers {
             configuration.fetchCount = PrefetchingExecutor.fetchCount(slots: options.workers.slots)
             configuration.unavailableFolder = { VanishedFolders.folder(blamedBy: $0, above: $1) }
-            configuration.needsFallback = { result, language, reader in
+            configuration.needsFallback = { [fallbackEngines] result, language, reader in
                 fallbackEngines.mayRead(language, by: reader)
                     && (try? ResultCodec.decode(result.body, withOutputs: false))?.needsFallback ?? false
             }

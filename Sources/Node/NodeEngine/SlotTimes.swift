@@ -12,11 +12,11 @@ package struct SlotTimes: Hashable, Sendable {
     package var waitingNanoseconds: Int64
 }
 
-extension StepLoop {
+extension NodeEngine {
     /// The executor's times plus the core's: a slot gets a remote file only when it has arrived, so the executor does not see
     /// that wait.
-    package func slotTimes(of executor: any SlotExecutor) -> SlotTimes? {
-        let fetching: Int64 = snapshot?.counters.fetchWait.total(at: now).nanoseconds ?? 0
+    package var slotTimes: SlotTimes? {
+        let fetching: Int64 = loop.snapshot?.counters.fetchWait.total(at: loop.now).nanoseconds ?? 0
         return executor.times().map {
             SlotTimes(
                 busyNanoseconds: $0.busyNanoseconds + fetching, waitingNanoseconds: $0.waitingNanoseconds + fetching)
@@ -24,26 +24,10 @@ extension StepLoop {
     }
 }
 
-/// Metrics of all slots of a node together. A value that is not measured is nil.
-package struct SlotMetrics: Hashable, Sendable {
-    package var times: SlotTimes?
-    /// Waiting for images in proportion to having a job, over the last minute.
-    package var waitingShare: Double?
-    /// Jobs that got the result of another one, since the start.
-    package var reused: Int?
-
-    package init(times: SlotTimes? = nil, waitingShare: Double? = nil, reused: Int? = nil) {
-        self.times = times
-        self.waitingShare = waitingShare
-        self.reused = reused
-    }
-}
-
 /// The part of the last minute.
 package final class WaitingMeter: Sendable {
     private let samples = Mutex<[(instant: Instant, times: SlotTimes)]>([])
 
-    package init() {}
     private static let span = Duration.seconds(60)
     private static let resolution = Duration.seconds(1)
 

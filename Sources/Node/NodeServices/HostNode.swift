@@ -13,20 +13,18 @@ import WorkerPool
 
 /// The node in which a front end runs.
 package struct HostNode: Sendable {
-    package let options: NodeOptions
     /// The admin socket, which opens later than the front end.
     package let socketPath: String
-    package let logger: Logger
-    private let engine: NodeEngine
     let service: AdminService
 
-    package init(options: NodeOptions, socketPath: String, engine: NodeEngine, service: AdminService, logger: Logger) {
-        self.options = options
-        self.socketPath = socketPath
-        self.engine = engine
+    package init(_ service: AdminService, socketPath: String) {
         self.service = service
-        self.logger = logger
+        self.socketPath = socketPath
     }
+
+    private var engine: NodeEngine { service.own.engine }
+    package var options: NodeOptions { engine.options }
+    package var logger: Logger { engine.logger }
 
     package var facts: NodeFacts { service.facts }
     package var gauges: MachineGauges { engine.gauges }
@@ -34,7 +32,7 @@ package struct HostNode: Sendable {
     package var uploads: Uploads { engine.sources.uploads }
     /// The uploads that this node is receiving.
     package var incomingUploads: OpenStreams { service.own.watches.uploads }
-    package var webhooks: Webhooks { service.webhooks }
+    package var webhooks: Webhooks { Webhooks(changes: service.changes) }
     package var storeClient: StoreClient { service.stores.client }
 
     /// Why the node cannot take work, as a clause; nil if it can.
@@ -69,11 +67,11 @@ package struct HostNode: Sendable {
 
     /// Workers that run before those of the queue.
     package func makePriorityWorkers() -> VerifyWorkers {
-        VerifyWorkers(aheadOf: options.workers, node: facts.id, resolver: engine.sources.resolver)
+        VerifyWorkers(aheadOf: engine)
     }
 
     /// A few workers beside those of the queue.
     package func makeWorkers(_ pool: WorkerPoolConfiguration, for product: SampleWorkers.Product) -> VerifyWorkers {
-        VerifyWorkers(beside: pool, node: facts.id, resolver: engine.sources.resolver, product: product)
+        VerifyWorkers(beside: pool, of: engine, product: product)
     }
 }

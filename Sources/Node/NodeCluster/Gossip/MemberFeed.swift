@@ -118,15 +118,7 @@ package final class MemberFeed: Sendable {
 
     package func endpoint(of id: NodeID) -> Endpoint? { state.withLock { $0.views[id]?.facts.endpoint } }
 
-    /// The endpoint at which a node can be asked for files, or the reason why it has none.
-    package func location(of id: NodeID) -> PeerLocation {
-        guard let view = state.withLock({ $0.views[id] }) else { return .gone("it is not known here") }
-        switch view.status {
-        case .alive, .suspect: return .at(view.facts.endpoint)
-        case .dead: return .gone("it is dead")
-        case .left: return .gone("it has left")
-        }
-    }
+    func view(of id: NodeID) -> MemberView? { state.withLock { $0.views[id] } }
 
     /// Its label; the beginning of its id where it is not known.
     package func name(of id: NodeID) -> String {

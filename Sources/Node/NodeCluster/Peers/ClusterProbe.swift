@@ -35,10 +35,7 @@ package struct ClusterProbe: Sendable {
         dataDirectory: String, keyFile: String?, clusterName: String, shardCount: Int
     ) throws(OperationError) {
         guard let keyring = try ClusterFiles.storedKeyring(directory: dataDirectory, file: keyFile) else { return nil }
-        self.init(
-            keyring: keyring,
-            cluster: ClusterIdentity(
-                name: clusterName, shardCount: shardCount, protocolVersions: Cluster.protocolVersions))
+        self.init(keyring: keyring, cluster: ClusterIdentity(name: clusterName, shardCount: shardCount))
     }
 
     /// With keys that are known.

@@ -17,7 +17,7 @@ struct DeduplicationParts: Sendable {
     let loop: StepLoop
     let cluster: ClusterReference
     let reader: LedgerReader
-    let peers: ReferencedSourcePeers
+    let peers: SourcePeerCalls
     let logger: Logger
 
     /// How long one call with notes and questions may take; a question is given up much earlier.

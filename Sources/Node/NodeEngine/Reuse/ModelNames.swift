@@ -17,6 +17,7 @@ package final class ModelNames: Sendable {
         var learned: [Requirement: String] = [:]
         var computed: [Requirement: Computed] = [:]
         var lineModel: (location: LineModelLocation, digest: String)?
+        var used: [String: String] = [:]
     }
 
     /// A language and the model set from which its model is needed.
@@ -93,11 +94,17 @@ package final class ModelNames: Sendable {
         }
     }
 
-    /// The digest of one model; nil when it is not there. Blocks while it is read.
-    package func digest(of language: String, _ set: Profile.ModelSet) -> String? {
-        digest(of: Requirement(language: language, set: set))
+    /// The digests of the models with which this node has recognised pages, so that `status` can tell when nodes differ.
+    /// By name: "deu", or "best/deu".
+    var usedDigests: [String: String] { state.withLock { $0.used } }
+
+    /// A page was recognised with a model. Blocks while a file that is new or has changed is read.
+    func noteUse(of language: String, _ set: Profile.ModelSet) {
+        guard let digest = digest(of: Requirement(language: language, set: set)) else { return }
+        state.withLock { $0.used[set == .fast ? language : "\(set.rawValue)/\(language)"] = digest }
     }
 
+    /// The digest of one model; nil when it is not there. Blocks while it is read.
     private func digest(of requirement: Requirement) -> String? {
         guard let directory = workers.directory(of: requirement.language, requirement.set),
             let facts = ModelDirectory.facts(of: requirement.language, in: directory)

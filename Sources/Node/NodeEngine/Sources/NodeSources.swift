@@ -25,7 +25,7 @@ package struct NodeSources: Sendable {
     private let reader: LedgerReader
     private let node: NodeID
     private let loop: StepLoop
-    private let peers: ReferencedSourcePeers
+    private let peers: SourcePeerCalls
 
     init(
         _ options: NodeOptions, node: NodeID, loop: StepLoop, reader: LedgerReader, cluster: ClusterReference,
@@ -38,7 +38,7 @@ package struct NodeSources: Sendable {
             throw LedgerError(.ioError, "the spool: \(error.detail)", hint: "check the disk and the permissions")
         }
         let layout = options.layout
-        peers = ReferencedSourcePeers(cluster: cluster)
+        peers = SourcePeerCalls(location: cluster.location)
         var neighbourhood = SourceResolver.Neighbourhood(
             replicas: { key in loop.snapshot.map { Array($0.placement.replicas(of: layout.shard(of: key))) } ?? [] },
             name: { cluster.name(of: $0) })
@@ -122,13 +122,6 @@ package struct NodeSources: Sendable {
             })
     }
 
-    /// What copies files to others before this node goes.
-    package var spooling: any DrainSpooling {
-        NodeSpooling(
-            reader: reader, node: node, spool: spool, loop: loop, needs: needs,
-            sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.nodeNameLookup))
-    }
-
     /// What removes copies that nobody needs any more.
     package func sweeper(logger: Logger) -> SpoolSweeper {
         SpoolSweeper(spool: spool, needs: { needs(SourceCancellation()) }, uploads: uploads, logger: logger)
@@ -142,9 +135,6 @@ package struct NodeSources: Sendable {
         return OriginalNeeds(find: finder.find, batches: { try reader.batches() })
     }
 
-    private var targets: SpoolSender.Targets {
-        { [node, loop] key in loop.snapshot?.placement.successors(of: node, for: key) ?? [] }
-    }
 }
 
 extension ResolvedSource {
@@ -170,47 +160,6 @@ extension ResolvedSource {
     }
 }
 
-/// Asks other nodes once they can be reached.
-struct ReferencedSourcePeers: SourcePeers, SpoolPeers {
-    let cluster: ClusterReference
-
-    private var calls: SourcePeerCalls? {
-        guard let cluster = cluster.value else { return nil }
-        return SourcePeerCalls(cluster.clients) { [feed = cluster.feed] in feed.location(of: $0) }
-    }
-
-    private static let starting = "this node is starting"
-
-    func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
-    ) -> SourceReadEnd {
-        calls?.readSource(request, from: node, cancellation: cancellation, into: consumer)
-            ?? .unreachable(Self.starting)
-    }
-
-    func offerSpool(
-        _ offers: [SpoolOffer], to node: NodeID, cancellation: SourceCancellation
-    ) -> Result<[SpoolAnswer], SpoolUnreachable> {
-        calls?.offerSpool(offers, to: node, cancellation: cancellation)
-            ?? .failure(SpoolUnreachable(Self.starting))
-    }
-
-    func writeSpool(
-        _ offer: SpoolOffer, to node: NodeID, cancellation: SourceCancellation,
-        next: @escaping @Sendable () -> Result<[UInt8]?, Failure>
-    ) -> SpoolWriteEnd {
-        calls?.writeSpool(offer, to: node, cancellation: cancellation, next: next) ?? .unreachable(Self.starting)
-    }
-
-    /// What a node knows of some jobs, blocking; nil when it does not answer.
-    func lookup(
-        _ keys: [JobKey], on node: NodeID, withResult: Bool = false, timeout: Duration = SourcePeerCalls.silence,
-        cancellation: SourceCancellation
-    ) -> [Ocr_V1_JobDetail]? {
-        calls?.lookup(keys, on: node, withResult: withResult, timeout: timeout, cancellation: cancellation)
-    }
-}
-
 extension LedgerReader {
     /// The batch of which another one is a second pass.
     fileprivate func firstPass(of batch: BatchID) throws -> BatchID? {
@@ -223,19 +172,19 @@ extension LedgerReader {
     }
 }
 
-/// Copies the files that other nodes still need from here.
-private struct NodeSpooling: DrainSpooling {
-    let reader: LedgerReader
-    let node: NodeID
-    let spool: Spool
-    let loop: StepLoop
-    let needs: @Sendable (SourceCancellation) -> OriginalNeeds
-    let sender: SpoolSender
-
-    func spool(
+extension NodeSources {
+    /// Makes one pass of a drain over the files that only this machine can read, and copies those that are still needed to
+    /// other nodes. Returns when all have their replicas or are refused, or at the deadline.
+    ///
+    /// - Parameters:
+    ///   - copies: false only finds the files that no other node has or can read.
+    ///   - finishedBatches: those that are proven to need no file. It is called only if there are many files.
+    package func handOver(
         within deadline: Duration, copies: Bool, finishedBatches: @escaping @Sendable () async -> Set<BatchID>,
         progress: @escaping @Sendable (SpoolingProgress) -> Void
     ) async -> SpoolingProgress {
+        let targets: SpoolSender.Targets = { loop.snapshot?.placement.successors(of: node, for: $0) ?? [] }
+        let sender = SpoolSender(resolver, peers: peers, targets: targets, name: resolver.nodeNameLookup)
         let cancellation = SourceCancellation()
         let end = DispatchTime.now() + .nanoseconds(Int(clamping: deadline.nanoseconds))
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }

@@ -46,7 +46,7 @@ struct PrefetchingExecutor: SlotExecutor {
         pool.hasten()
     }
 
-    func reports() -> [SlotReport] { pool.statistics().map(SlotReport.init) }
+    func reports() -> [SlotStatistics] { pool.statistics() }
 
     func times() -> SlotTimes? {
         SlotTimes(
@@ -80,18 +80,5 @@ struct PrefetchingExecutor: SlotExecutor {
         prefetcher.discard(running)
         deduplicator?.cancel(running)
         fallbackEngines.cancel(running)
-    }
-}
-
-extension SlotReport {
-    init(_ statistics: SlotStatistics) {
-        let now = MonotonicClock.now
-        self.init(
-            state: statistics.state.rawValue, processID: statistics.pid, job: statistics.job,
-            source: statistics.source,
-            runningSeconds: statistics.jobStarted.map { (now - $0).inSeconds }, jobsDone: statistics.jobsDone,
-            rssBytes: statistics.rssBytes == 0 ? nil : statistics.rssBytes,
-            language: statistics.jobLanguage
-                ?? (statistics.languages.isEmpty ? nil : statistics.languages.joined(separator: ", ")))
     }
 }

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import ImageSources
+import SwiftProtobuf
 import SystemSupport
 import Transport
 import Wire
@@ -25,8 +26,6 @@ package struct SourcePeerAnswers: Sendable {
     ) async throws {
         let question = try Self.decoded { () throws(PacketError) in try SourceCodec.decode(request) }
         let disk = BlockingQueue("source-read")
-        let server = server
-        let firstPass = firstPass
         let opened = try await disk.run {
             if question.isForCompanion { return server.open(question) }
             var answer = server.open(Self.request(question, question.batch, pages: question.pages))
@@ -57,9 +56,7 @@ package struct SourcePeerAnswers: Sendable {
             case .failure(let failure): throw OperationError(failure)
             case .success(nil): return
             case .success(let bytes?):
-                var chunk = Ocr_V1_SourceChunk()
-                chunk.bytes = Data(bytes)
-                try await send(chunk)
+                try await send(Ocr_V1_SourceChunk.with { $0.bytes = Data(bytes) })
             }
         }
     }
@@ -111,7 +108,16 @@ package struct SourcePeerAnswers: Sendable {
     package func writeSpool(
         _ chunks: some AsyncSequence<Ocr_V1_SpoolChunk, any Error> & Sendable
     ) async throws -> Ocr_V1_SpoolReceipt {
-        let receiver = try taking()
+        do {
+            return try await write(chunks, to: try taking())
+        } catch let refusal as SpoolRefusal {
+            throw OperationError.refused("spool-refused", refusal.detail)
+        }
+    }
+
+    private func write(
+        _ chunks: some AsyncSequence<Ocr_V1_SpoolChunk, any Error>, to receiver: SpoolReceiver
+    ) async throws -> Ocr_V1_SpoolReceipt {
         let disk = BlockingQueue("spool-write")
         var writer: SpoolWriter?
         var byteCount: Int64 = 0
@@ -121,22 +127,15 @@ package struct SourcePeerAnswers: Sendable {
                 guard writer == nil else { throw OperationError.badUsage("a second header") }
                 let offer = try Self.offer(entry)
                 byteCount = offer.byteCount
-                writer = try await Self.refusable(disk) { () throws(SpoolRefusal) in try receiver.begin(offer) }
+                writer = try await disk.run { try receiver.begin(offer) }
             case .bytes(let bytes):
                 guard let writer else { throw OperationError.badUsage("bytes before their header") }
-                try await Self.refusable(disk) { () throws(SpoolRefusal) in
-                    // Not thrown through the closure: it is called by a function without typed errors.
-                    let refusal: SpoolRefusal? = bytes.withUnsafeBytes { bytes in
-                        do throws(SpoolRefusal) { try writer.write(bytes) } catch { return error }
-                        return nil
-                    }
-                    if let refusal { throw refusal }
-                }
+                try await disk.run { try bytes.withUnsafeBytes { try writer.write($0) } }
             case nil: throw OperationError.badUsage("an empty message")
             }
         }
         guard let writer else { throw OperationError.badUsage("no header") }
-        let digest = try await Self.refusable(disk) { () throws(SpoolRefusal) in try writer.commit() }
+        let digest = try await disk.run { try writer.commit() }
         _ = try taking()
         var receipt = Ocr_V1_SpoolReceipt()
         receipt.byteCount = UInt64(clamping: byteCount)
@@ -163,19 +162,4 @@ package struct SourcePeerAnswers: Sendable {
         }
     }
 
-    private static func refusable<Value: Sendable>(
-        _ disk: BlockingQueue, _ body: @escaping @Sendable () throws(SpoolRefusal) -> Value
-    ) async throws -> Value {
-        let result: Result<Value, SpoolRefusal> = await disk.run {
-            do throws(SpoolRefusal) {
-                return .success(try body())
-            } catch {
-                return .failure(error)
-            }
-        }
-        switch result {
-        case .success(let value): return value
-        case .failure(let refusal): throw OperationError.refused("spool-refused", refusal.detail)
-        }
-    }
 }

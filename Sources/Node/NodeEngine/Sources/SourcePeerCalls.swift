@@ -5,37 +5,31 @@ import Dispatch
 import FoundationEssentials
 import ImageSources
 import NodeCluster
+import SwiftProtobuf
 import Synchronization
 import SystemSupport
 import Transport
 import Wire
 
 /// Calls that block the thread that makes them, which is never one of the cooperative pool.
-final class SourcePeerCalls: SourcePeers, SpoolPeers {
+struct SourcePeerCalls: SourcePeers, SpoolPeers {
     /// Connecting, and after it silence, may take so long. A slot may wait for it.
     static let silence = Duration.seconds(30)
     /// Answers to offers: the other node may have to read and compare files.
     static let offerTimeout = Duration.seconds(60)
 
-    private let clients: PeerClients
-    private let location: @Sendable (NodeID) -> PeerLocation
-
-    /// - Parameter location: called on any thread, must not wait.
-    init(_ clients: PeerClients, location: @escaping @Sendable (NodeID) -> PeerLocation) {
-        self.clients = clients
-        self.location = location
-    }
+    /// Called on any thread; must not wait.
+    let location: @Sendable (NodeID) -> PeerLocation
 
     func readSource(
         _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd {
-        let endpoint: Endpoint
+        let (endpoint, clients): (Endpoint, PeerClients)
         switch location(node) {
-        case .at(let found): endpoint = found
+        case .at(let found, let connections): (endpoint, clients) = (found, connections)
         case .gone(let why): return .unreachable(why)
         }
         let message = SourceCodec.encode(request)
-        let clients = clients
         let result = BlockingCall.wait(cancellation) {
             await clients.follow(PeerMethod.ReadSource.self, message, at: endpoint, member: node, silence: Self.silence)
             { chunk in
@@ -72,15 +66,12 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
     func offerSpool(
         _ offers: [SpoolOffer], to node: NodeID, cancellation: SourceCancellation
     ) -> Result<[SpoolAnswer], SpoolUnreachable> {
-        let endpoint: Endpoint
+        let (endpoint, clients): (Endpoint, PeerClients)
         switch location(node) {
-        case .at(let found): endpoint = found
+        case .at(let found, let connections): (endpoint, clients) = (found, connections)
         case .gone(let why): return .failure(SpoolUnreachable(why))
         }
-        var message = Ocr_V1_SpoolOffer()
-        message.entries = offers.map { SourceCodec.encode($0) }
-        let clients = clients
-        let request = message
+        let request = Ocr_V1_SpoolOffer.with { $0.entries = offers.map(SourceCodec.encode) }
         let result = BlockingCall.wait(cancellation) {
             await clients.ask(
                 PeerMethod.OfferSpool.self, request, at: endpoint, member: node, timeout: Self.offerTimeout)
@@ -108,15 +99,12 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         _ offer: SpoolOffer, to node: NodeID, cancellation: SourceCancellation,
         next: @escaping @Sendable () -> Result<[UInt8]?, Failure>
     ) -> SpoolWriteEnd {
-        let endpoint: Endpoint
+        let (endpoint, clients): (Endpoint, PeerClients)
         switch location(node) {
-        case .at(let found): endpoint = found
+        case .at(let found, let connections): (endpoint, clients) = (found, connections)
         case .gone(let why): return .unreachable(why)
         }
-        var header = Ocr_V1_SpoolChunk()
-        header.header = SourceCodec.encode(offer)
-        let first = header
-        let clients = clients
+        let first = Ocr_V1_SpoolChunk.with { $0.header = SourceCodec.encode(offer) }
         let hasBegun = Mutex(false)
         let unreadable = Mutex<Failure?>(nil)
         let disk = BlockingQueue("spool-read")
@@ -130,9 +118,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
                     switch await disk.run(next) {
                     case .success(nil): return
                     case .success(let bytes?):
-                        var chunk = Ocr_V1_SpoolChunk()
-                        chunk.bytes = Data(bytes)
-                        try await send(chunk)
+                        try await send(Ocr_V1_SpoolChunk.with { $0.bytes = Data(bytes) })
                     case .failure(let failure):
                         unreadable.withLock { $0 = failure }
                         throw failure
@@ -158,17 +144,23 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 
     /// What a node knows of at most `Limits.lookupCount` jobs; nil when it does not answer.
     func lookup(
-        _ keys: [JobKey], on node: NodeID, withResult: Bool, timeout: Duration, cancellation: SourceCancellation
+        _ keys: [JobKey], on node: NodeID, withResult: Bool, timeout: Duration = silence,
+        cancellation: SourceCancellation
     ) -> [Ocr_V1_JobDetail]? {
-        guard case .at(let endpoint) = location(node) else { return nil }
-        var message = Ocr_V1_PeerLookUpRequest()
-        message.keys = keys.map { Data($0.bits.bytes) }
-        message.withResult = withResult
-        let (request, clients) = (message, clients)
+        guard case .at(let endpoint, let clients) = location(node) else { return nil }
+        let request = Ocr_V1_PeerLookUpRequest(keys, withResult: withResult)
         let result = BlockingCall.wait(cancellation) {
             await clients.ask(PeerMethod.LookUp.self, request, at: endpoint, member: node, timeout: timeout)
         }
         return try? result.get().jobs
+    }
+}
+
+extension Ocr_V1_PeerLookUpRequest {
+    package init(_ keys: [JobKey], withResult: Bool) {
+        self.init()
+        self.keys = keys.map { Data($0.bits.bytes) }
+        self.withResult = withResult
     }
 }
 

@@ -10,7 +10,7 @@ import Wire
 package struct Uploads: Sendable {
     let resolver: SourceResolver
     let spool: Spool
-    let peers: ReferencedSourcePeers
+    let peers: SourcePeerCalls
     let loop: StepLoop
 
     /// Begins the names of the files that come by `POST /v1/jobs`.

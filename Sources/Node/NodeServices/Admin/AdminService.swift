@@ -14,29 +14,27 @@ import ObjectStorage
 import Wire
 
 /// Serves the commands of this machine.
-package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
-    package let questions: ClusterQuestions
+package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol, ClusterUser {
     package let drainControl: DrainControl
     package let admissions: Admissions
-    let resolver: SourceResolver
 
-    package init(admissions: Admissions, drainControl: DrainControl, resolver: SourceResolver) {
-        questions = admissions.questions
-        self.admissions = admissions
-        self.drainControl = drainControl
-        self.resolver = resolver
+    /// Makes the services of a node around its engine.
+    package init(_ engine: NodeEngine) throws(OperationError) {
+        drainControl = DrainControl(engine)
+        do throws(LedgerError) {
+            let own = try NodeAnswers(engine, notices: CloudNotices(engine, drainControl: drainControl))
+            admissions = Admissions(sinks: BatchSinks(own))
+        } catch {
+            throw OperationError(ledger: error)
+        }
         drainControl.connect(sinks)
     }
 
-    package var stores: RemoteStores { admissions.stores }
+    var questions: ClusterQuestions { sinks.questions }
     package var sinks: BatchSinks { admissions.sinks }
-    package var webhooks: Webhooks { Webhooks(changes: changes) }
-    var changes: ClusterChanges { own.changes }
 
     /// What this node itself answers.
     package var own: NodeAnswers { questions.own }
-    package var facts: NodeFacts { own.facts }
-    package var loop: StepLoop { own.loop }
     package var departure: Departure { own.departure }
     package var cluster: ClusterReference { own.cluster }
 

@@ -3,9 +3,12 @@
 
 import ClusterModel
 import Coordination
+import ImageSources
 import Ledger
+import Logging
 import NodeEngine
 import NodeSupport
+import ObjectStorage
 import Results
 import SystemSupport
 
@@ -115,4 +118,7 @@ extension ClusterUser {
     var facts: NodeFacts { own.facts }
     var loop: StepLoop { own.loop }
     var changes: ClusterChanges { own.changes }
+    var logger: Logger { own.engine.logger }
+    var stores: RemoteStores { own.engine.options.stores }
+    var resolver: SourceResolver { own.engine.sources.resolver }
 }

@@ -14,6 +14,7 @@ import Reports
 import Synchronization
 import SystemSupport
 import Wire
+import WorkerPool
 
 extension NodeAnswers {
     private static let modelReads = BlockingQueue("model-digests")
@@ -129,24 +130,24 @@ extension NodeAnswers {
         node.held = UInt64(snapshot.held)
         if let seconds = snapshot.secondsToDrain { node.secondsToDrain = seconds }
         if let rate = loop.jobsPerSecond { node.jobsPerSecond = rate }
-        node.pagesPerSecond = workers.pagesPerSecond()
+        node.pagesPerSecond = engine.gauges.pagesPerSecond
         let steals = loop.steals.times
         node.stealAnswers = UInt64(steals.total)
         if let median = steals.quantile(0.5) { node.stealMsMedian = median.inSeconds * 1_000 }
         if let slowest = steals.quantile(0.99) { node.stealMsP99 = slowest.inSeconds * 1_000 }
-        let prefetch = workers.prefetch()
+        let prefetch = engine.sources.prefetcher.metrics()
         node.fetchedImages = UInt64(prefetch.fetchedCount)
         node.fetchedBytes = UInt64(prefetch.fetchedBytes)
         if let rss = ProcessFacts.residentBytes() { node.rssBytes = UInt64(rss) }
         if let left = departure.remainingSeconds { node.drainDeadline = left }
         if !departure.reason.isEmpty { node.drainReason = departure.reason }
-        if let notice = notice() { node.cloudNotice = notice }
+        if let notice = notices.text { node.cloudNotice = notice }
         node.stealing = snapshot.isStealing
         node.pid = UInt64(facts.processID)
         node.uptimeSeconds = (ContinuousClock.now - facts.startedAt).inSeconds
         node.paused = snapshot.isPaused
-        if let sandbox = workers.note.sandbox { node.sandbox = sandbox }
-        if let mode = workers.note.engine { node.engineMode = mode }
+        if let sandbox = engine.workerNote.sandbox { node.sandbox = sandbox }
+        if let mode = engine.workerNote.engine { node.engineMode = mode }
         node.languages = languages.installed()
         node.engine = facts.engine
         if let set = facts.instructionSet { node.instructionSet = set }
@@ -158,34 +159,34 @@ extension NodeAnswers {
         node.ledger = loop.failing?.description ?? ""
         node.replicas = UInt64(facts.replicas)
         node.joinTrouble = cluster.value?.joinProblem ?? ""
-        node.addressTrouble = cluster.value?.addressProblem ?? ""
-        node.addressLacksOnlyDatagrams = cluster.value?.lacksOnlyDatagrams ?? false
+        node.addressTrouble = cluster.value?.address.problem ?? ""
+        node.addressLacksOnlyDatagrams = cluster.value?.address.lacksOnlyDatagrams ?? false
         node.keylessMembers = cluster.value?.keylessMembers ?? []
         node.waits =
             snapshot.waits.map(waiting)
-            + workers.note.faults.status(failing: snapshot.machineFault, needs: snapshot.waits.map(\.need))
-        node.modelDigests = await Self.modelReads.run { [faults = workers.note.faults] in faults.modelDigests }
-        node.readers = workers.readers()
+            + engine.workerNote.faults.status(failing: snapshot.machineFault, needs: snapshot.waits.map(\.need))
+        node.modelDigests = await Self.modelReads.run { [faults = engine.workerNote.faults] in faults.modelDigests }
+        node.readers = engine.fallbackEngines.status
         let cost = costs.own(at: .now)
         if cost.perHour > 0 || cost.spent > 0 {
             node.costPerHour = MachineCost.dollars(cost.perHour)
             node.costSoFar = MachineCost.dollars(cost.spent)
         }
-        let metrics = workers.slots()
-        if let reused = metrics.reused { node.reused = UInt64(reused) }
-        if let times = metrics.times { node.waitingSeconds = Double(times.waitingNanoseconds) / 1e9 }
-        if let share = metrics.waitingShare { node.waitingShare = share }
-        node.slots = workers.reports().enumerated().map { index, report in
+        if let reused = engine.sources.deduplicator?.metrics.reused { node.reused = UInt64(reused) }
+        if let times = engine.slotTimes { node.waitingSeconds = Double(times.waitingNanoseconds) / 1e9 }
+        if let share = engine.waiting.share { node.waitingShare = share }
+        node.slots = engine.executor.reports().enumerated().map { index, report in
             var slot = Ocr_V1_SlotStatus()
             slot.slot = UInt32(index)
-            slot.state = report.state
-            if let pid = report.processID { slot.pid = UInt64(pid) }
+            slot.state = report.state.rawValue
+            if let pid = report.pid { slot.pid = UInt64(pid) }
             if let job = report.job { slot.job = job.description }
             if let source = report.source { slot.source = Data(source.bytes) }
-            if let seconds = report.runningSeconds { slot.runningSeconds = seconds }
+            if let start = report.jobStarted { slot.runningSeconds = (MonotonicClock.now - start).inSeconds }
             slot.jobsDone = UInt64(report.jobsDone)
-            if let rss = report.rssBytes { slot.rssBytes = UInt64(rss) }
-            if let language = report.language { slot.language = language }
+            if report.rssBytes != 0 { slot.rssBytes = UInt64(report.rssBytes) }
+            if !report.languages.isEmpty { slot.language = report.languages.joined(separator: ", ") }
+            if let language = report.jobLanguage { slot.language = language }
             return slot
         }
         return node
@@ -227,6 +228,6 @@ extension NodeAnswers {
             node.droppedDatagrams = Dictionary(uniqueKeysWithValues: drops)
         }
         node.refusedConnections = cluster.refusedConnections.filter { $0.value > 0 }
-        node.malformedRequests = UInt64(cluster.malformedCount)
+        node.malformedRequests = cluster.malformed.value
     }
 }

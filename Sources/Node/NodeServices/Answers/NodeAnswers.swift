@@ -7,48 +7,19 @@ import Coordination
 import FoundationEssentials
 import ImageSources
 import Ledger
+import Logging
 import NodeCluster
 import NodeEngine
 import NodeSupport
 import SystemSupport
 import Wire
 
-/// Gives access to the current metrics of a node's workers, prefetcher and fallback engines.
-package struct WorkerMetrics: Sendable {
-    package let reports: @Sendable () -> [SlotReport]
-    package let slots: @Sendable () -> SlotMetrics
-    let prefetch: @Sendable () -> PrefetchStatistics
-    package let note: WorkerNote
-    package let readers: @Sendable () -> [Ocr_V1_ReaderStatus]
-    let pagesPerSecond: @Sendable () -> Double
-
-    package init(
-        reports: @escaping @Sendable () -> [SlotReport], slots: @escaping @Sendable () -> SlotMetrics,
-        prefetch: @escaping @Sendable () -> PrefetchStatistics, note: WorkerNote,
-        readers: @escaping @Sendable () -> [Ocr_V1_ReaderStatus], pagesPerSecond: @escaping @Sendable () -> Double
-    ) {
-        self.reports = reports
-        self.slots = slots
-        self.prefetch = prefetch
-        self.note = note
-        self.readers = readers
-        self.pagesPerSecond = pagesPerSecond
-    }
-}
-
 /// Answers about this node.
 package struct NodeAnswers: Sendable {
-    package let facts: NodeFacts
-    package let loop: StepLoop
-    package let reader: LedgerReader
-    let indexes: LedgerIndexes
-    package let languages: any LanguageCatalogue
-    package let workers: WorkerMetrics
-    /// What the cloud announces to this machine; nil when nothing.
-    package let notice: @Sendable () -> String?
-    package let departure: Departure
-    /// Set once the node's ports are open.
-    package let cluster: ClusterReference
+    let engine: NodeEngine
+    package let indexes: LedgerIndexes
+    let languages: InstalledLanguages
+    package let notices: CloudNotices
     package let watches: WatchSupervisor
     package let sinks: SinkWriter
     package let costs: CostTracker
@@ -57,27 +28,24 @@ package struct NodeAnswers: Sendable {
     let searches = BlockingQueue("ledger-search")
     let ratings = BlockingQueue("ledger-confidence")
 
-    package init(
-        facts: NodeFacts, loop: StepLoop, reader: LedgerReader, indexes: LedgerIndexes,
-        languages: any LanguageCatalogue, workers: WorkerMetrics, notice: @escaping @Sendable () -> String?,
-        departure: Departure, cluster: ClusterReference, watches: WatchSupervisor, sinks: SinkWriter,
-        costs: CostTracker,
-        verifyWorkers: VerifyWorkers
-    ) {
-        self.facts = facts
-        self.loop = loop
-        self.reader = reader
-        self.indexes = indexes
-        self.languages = languages
-        self.workers = workers
-        self.notice = notice
-        self.departure = departure
-        self.cluster = cluster
-        self.watches = watches
-        self.sinks = sinks
-        self.costs = costs
-        self.verifyWorkers = verifyWorkers
+    init(_ engine: NodeEngine, notices: CloudNotices) throws(LedgerError) {
+        self.engine = engine
+        self.notices = notices
+        indexes = try LedgerIndexes(engine.reader, engine.facts)
+        languages = InstalledLanguages(engine.options.workers, store: engine.workerNote.faults.store)
+        watches = WatchSupervisor(engine)
+        sinks = SinkWriter(engine)
+        costs = CostTracker(
+            node: engine.facts.id, perHour: MachineCost.micros(engine.options.costPerHour),
+            directory: engine.options.dataDirectory, startedAt: engine.facts.startedAt)
+        verifyWorkers = VerifyWorkers(beside: engine.options.workers, of: engine)
     }
+
+    var facts: NodeFacts { engine.facts }
+    var loop: StepLoop { engine.loop }
+    var reader: LedgerReader { engine.reader }
+    var departure: Departure { engine.departure }
+    var cluster: ClusterReference { engine.cluster }
 }
 
 extension NodeAnswers {
@@ -143,9 +111,7 @@ extension NodeAnswers {
     }
 
     /// The label of a node, as far as this one knows it.
-    func nodeName(_ id: NodeID) -> String {
-        id == facts.id ? facts.name : cluster.name(of: id)
-    }
+    func nodeName(_ id: NodeID) -> String { engine.nodeName(id) }
 
     /// The label of the node that recognised a job.
     func recogniser(of result: StoredResult?) -> String? {
@@ -183,7 +149,7 @@ extension Ocr_V1_PeerSearchRequest: BatchRequest {}
 extension OperationError {
     static let starting: OperationError = OperationError("the node is starting", kind: .unavailable, code: "starting")
 
-    /// The refusal for a complaint of a `LanguageCatalogue`.
+    /// The refusal for a complaint of `InstalledLanguages`.
     static func missingLanguage(_ complaint: (message: String, hint: String)) -> OperationError {
         .refused("language-not-installed", complaint.message, hint: complaint.hint)
     }

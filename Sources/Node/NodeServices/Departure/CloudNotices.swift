@@ -20,30 +20,25 @@ package final class CloudNotices: Service {
     }
 
     private let state = Mutex(State())
-    private let settings: CloudSettings?
-    private let seed: UInt64
-    private let loop: StepLoop
+    private let engine: NodeEngine
     private let drainControl: DrainControl
-    private let logger: Logger
+    private var logger: Logger { engine.logger }
 
-    /// - Parameter settings: nil on no cloud: nothing is asked of anybody.
-    package init(_ settings: CloudSettings?, seed: UInt64, loop: StepLoop, drainControl: DrainControl, logger: Logger) {
-        self.settings = settings
-        self.seed = seed
-        self.loop = loop
+    init(_ engine: NodeEngine, drainControl: DrainControl) {
+        self.engine = engine
         self.drainControl = drainControl
-        self.logger = logger
     }
 
     /// "EC2 rebalance recommendation at 12:34:56"; nil when the cloud announces nothing.
     package var text: String? { state.withLock { $0.end ?? $0.caution } }
 
-    /// Polls until the group stops it.
+    /// Polls until the group stops it. On no cloud, nothing is asked of anybody.
     package func run() async {
-        guard let settings else { return }
+        guard let settings = engine.options.cloud else { return }
         let metadata = settings.metadata
         logger.info(
             "polling \(metadata.cloud.title) for interruption notices at \(metadata.endpoint) (\(metadata.evidence))")
+        let seed: UInt64 = engine.facts.id.bits.low ^ engine.facts.boot.rawValue
         let watch = NoticeWatch(settings.metadata, interval: settings.poll, seed: seed)
         let time = NoticeWatch.systemTime()
         await runUntilShutdown { [self] in
@@ -58,7 +53,7 @@ package final class CloudNotices: Service {
             let left = notice.deadline - now
             logger.notice("\(notice.reason): the machine has \(Int(left.inSeconds)) s")
             // A machine that is taken away does not come back with its data.
-            if drainControl.departure.mode == .restart { _ = drainControl.cancel() }
+            if engine.departure.mode == .restart { _ = drainControl.cancel() }
             await drainControl.begin(
                 DrainParameters(
                     deadline: settings.deadline(within: left), endsAtDeadline: true, isFinal: true,
@@ -66,11 +61,11 @@ package final class CloudNotices: Service {
         case .caution(let text):
             state.withLock { $0.caution = text }
             logger.notice("\(text): no longer taking work from other nodes")
-            loop.post(.setStealing(false))
+            engine.loop.post(.setStealing(false))
         case .cautionWithdrawn:
             state.withLock { $0.caution = nil }
             logger.notice("the recommendation was withdrawn: taking work from other nodes again")
-            loop.post(.setStealing(true))
+            engine.loop.post(.setStealing(true))
         case .unanswered(let why): logger.warning("interruption notices would be missed: \(why)")
         case .answeredAgain: logger.notice("the cloud metadata service is reachable again")
         }

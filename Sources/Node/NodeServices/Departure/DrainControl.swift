@@ -31,33 +31,20 @@ package final class DrainControl: Sendable {
     /// How long the nodes of a cluster that is about to stop refuse new work. It outlasts a survey with a silent node.
     static let refusalTime: Duration = RemoteNode.silence * 2
 
-    package let departure: Departure
+    private let engine: NodeEngine
+    var departure: Departure { engine.departure }
     package let idle: IdleExit
     private let departureState = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
         (DeparturePurpose(), nil))
-    private let loop: StepLoop
-    private let cluster: ClusterReference
-    private let serviceState: LocalServiceState
-    private let files: any DrainSpooling
-    private let logger: Logger
     /// Made after this value.
     private let sinks: Mutex<BatchSinks?> = Mutex(nil)
     /// See `LocalSinks.unshared`; as of the latest pass over the files.
     private let sinkProblem: Mutex<String?> = Mutex(nil)
     private let folderCheck: Mutex<Task<Finding, Never>?> = Mutex(nil)
 
-    package init(
-        _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference,
-        serviceState: LocalServiceState,
-        files: any DrainSpooling, logger: Logger
-    ) {
-        self.departure = departure
-        self.idle = idle
-        self.loop = loop
-        self.cluster = cluster
-        self.serviceState = serviceState
-        self.files = files
-        self.logger = logger
+    init(_ engine: NodeEngine) {
+        self.engine = engine
+        idle = IdleExit(engine)
     }
 
     func connect(_ sinks: BatchSinks) { self.sinks.withLock { $0 = sinks } }
@@ -75,7 +62,7 @@ package final class DrainControl: Sendable {
 
     /// Nodes that stay and could take over: present, not on their way out themselves.
     func remainingNodes() async -> Int {
-        await cluster.value?.loop.inspect { core, _ in core.members.remainingCount } ?? 0
+        await engine.cluster.value?.loop.inspect { core, _ in core.members.remainingCount } ?? 0
     }
 
     /// Begins a drain, or changes the deadline of the one that is under way. Without another node it stops the process.
@@ -91,16 +78,16 @@ package final class DrainControl: Sendable {
         let deadline = begun.parameters.deadline
         let reason = requested.reason.isEmpty ? "" : ": \(requested.reason)"
         guard remaining > 0 else {
-            logger.info("stopping within \(deadline)\(reason)")
+            engine.logger.info("stopping within \(deadline)\(reason)")
             departure.request(within: deadline)
             return
         }
-        loop.post(.drain(DrainDirective(mode: begun.parameters.mode, deadline: deadline)))
+        engine.loop.post(.drain(DrainDirective(mode: begun.parameters.mode, deadline: deadline)))
         if begun.isNew {
-            logger.info(
+            engine.logger.info(
                 "draining within \(deadline), \(HumanText.count(remaining, "node remains", "nodes remain"))\(reason)")
             if begun.parameters.mode == .leave {
-                serviceState.note(isDraining: true)
+                engine.serviceState.note(isDraining: true)
                 Task { await handOverFiles(in: begun.number) }
             }
         }
@@ -112,9 +99,9 @@ package final class DrainControl: Sendable {
         guard departure.cancel() else { return false }
         departureState.withLock { $0.purpose = DeparturePurpose() }
         departure.refuseWork(for: .zero, by: "")
-        loop.post(.cancelDrain)
-        serviceState.note(isDraining: false)
-        logger.info("the drain was cancelled")
+        engine.loop.post(.cancelDrain)
+        engine.serviceState.note(isDraining: false)
+        engine.logger.info("the drain was cancelled")
         return true
     }
 
@@ -126,7 +113,7 @@ package final class DrainControl: Sendable {
         while let pass = departure.beginPass(of: number) {
             let window: Duration = max(shortest, .seconds(departure.remainingSeconds ?? 0))
             let begin: ContinuousClock.Instant = .now
-            var last: SpoolingProgress = await files.spool(
+            var last: SpoolingProgress = await engine.sources.handOver(
                 within: window, copies: true, finishedBatches: finishedBatches
             ) {
                 [departure] in departure.note($0, of: pass)
@@ -160,7 +147,7 @@ package final class DrainControl: Sendable {
     /// Counts the files that are still needed and that no other node has or can read. Copies nothing.
     func checkFiles(within timeout: Duration) async -> SpoolingProgress {
         let counted: SpoolingProgress? = try? await withTimeout(timeout + Self.evidenceTimeout) { [self] in
-            await files.spool(within: timeout, copies: false, finishedBatches: finishedBatches) { _ in }
+            await engine.sources.handOver(within: timeout, copies: false, finishedBatches: finishedBatches) { _ in }
         }
         return counted ?? SpoolingProgress(uncounted: "the disk does not respond")
     }

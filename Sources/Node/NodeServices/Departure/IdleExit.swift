@@ -29,11 +29,13 @@ package final class IdleExit: Sendable {
     private let logger: Logger
     private let state: Mutex<State>
 
-    package init(_ policy: IdlePolicy?, node: NodeID, loop: StepLoop, logger: Logger) {
-        self.node = node
-        self.loop = loop
-        self.logger = logger
-        state = Mutex(State(watch: policy.map { IdleWatch(node: node, policy: $0, at: loop.now) }))
+    init(_ engine: NodeEngine) {
+        (node, loop, logger) = (engine.facts.id, engine.loop, engine.logger)
+        let options: NodeOptions = engine.options
+        let policy: IdlePolicy? = options.exitWhenIdle.map {
+            IdlePolicy(idleTime: $0, firstWorkTime: options.waitForWork, stallTime: options.exitWhenStalled)
+        }
+        state = Mutex(State(watch: policy.map { IdleWatch(node: engine.facts.id, policy: $0, at: engine.loop.now) }))
     }
 
     /// Nil for a node that never exits by itself.

@@ -24,30 +24,27 @@ package final class ClusterModels: ClusterUser {
     private static let copyTimeout: Duration = .seconds(120)
 
     let questions: ClusterQuestions
-    let stores: RemoteStores
     let indexes: SinkIndexes
     let disk: BlockingQueue = BlockingQueue("models")
     private let fetches: SharedRuns<AdaptedModel, [String], Bool> = SharedRuns()
     private let tested: Mutex<Set<AdaptedModel>> = Mutex([])
 
-    init(questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes) {
-        (self.questions, self.stores, self.indexes) = (questions, stores, indexes)
-    }
+    init(questions: ClusterQuestions, indexes: SinkIndexes) { (self.questions, self.indexes) = (questions, indexes) }
 
-    var store: ModelStore { own.workers.note.faults.store }
+    var store: ModelStore { own.engine.workerNote.faults.store }
 
     func catalogue() async throws -> ModelCatalogue { ModelCatalogue(try await own.batches(named: nil)) }
 
     // MARK: Fetching
 
     /// Fetches the models that batches name or jobs wait for, until its group stops it.
-    package func run(_ logger: Logger) async {
+    package func run() async {
         await runUntilShutdown { [self] in
             var retries: Retries = [:]
             while !Task.isCancelled {
                 let seen: UInt64? = loop.snapshot?.inventoryDigest
                 let wanted: Set<AdaptedModel>? = try? await wantedModels()
-                if let wanted { await fetchMissing(wanted, &retries, logger) }
+                if let wanted { await fetchMissing(wanted, &retries) }
                 do { try await Task.sleep(for: Self.interval) } catch { return }
                 guard wanted == [] else { continue }
                 await loop.waiters.wait { $0.inventoryDigest != seen || !$0.waits.isEmpty }
@@ -63,7 +60,7 @@ package final class ClusterModels: ClusterUser {
         return wanted
     }
 
-    private func fetchMissing(_ wanted: Set<AdaptedModel>, _ retries: inout Retries, _ logger: Logger) async {
+    private func fetchMissing(_ wanted: Set<AdaptedModel>, _ retries: inout Retries) async {
         if !wanted.isEmpty { await disk.run { self.store.refresh() } }
         let missing = wanted.subtracting(store.held)
         retries = retries.filter { missing.contains($0.key) }

@@ -22,9 +22,6 @@ package struct ClusterQuestions: Sendable {
     /// What this node itself answers.
     package let own: NodeAnswers
 
-    package init(own: NodeAnswers) {
-        self.own = own
-    }
     package var facts: NodeFacts { own.facts }
     package var loop: StepLoop { own.loop }
     package var cluster: ClusterReference { own.cluster }

@@ -5,6 +5,7 @@ import Coordination
 import FoundationEssentials
 import Ledger
 import Membership
+import NodeEngine
 import Synchronization
 import Transport
 import Wire
@@ -41,10 +42,7 @@ struct RemoteNode: Sendable {
     }
 
     func lookup(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
-        var request = Ocr_V1_PeerLookUpRequest()
-        request.keys = keys.map { Data($0.bits.bytes) }
-        request.withResult = withResult
-        return try await ask(PeerMethod.LookUp.self, request).jobs
+        try await ask(PeerMethod.LookUp.self, Ocr_V1_PeerLookUpRequest(keys, withResult: withResult)).jobs
     }
 
     /// Its next jobs of a sample.

@@ -8,6 +8,7 @@ import ClusterModel
 import Coordination
 import Ledger
 import NodeCore
+import NodeEngine
 import ResultDatabases
 import Results
 import SystemSupport
@@ -74,7 +75,7 @@ extension BatchSinks {
     /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Fallback).
     func admitToReader(_ jobs: [JobSpecification], of batch: Batch) async throws {
         guard let reader = batch.profile.reader else { return }
-        let readable = jobs.filter { mayRead($0.language, reader) }
+        let readable = jobs.filter { own.engine.fallbackEngines.mayRead($0.language, by: reader) }
         guard !readable.isEmpty else { return }
         let name = Batch.readerPass(of: batch.id.name, reader: reader)
         let passes = try await own.read { try $0.batches() }

@@ -21,21 +21,14 @@ package struct BatchSinks: ClusterUser {
     private static let checkConcurrency: Int = 8
 
     let questions: ClusterQuestions
-    let stores: RemoteStores
     let indexes: SinkIndexes
-    let resolver: SourceResolver
     package let keeper = SinkKeeper()
     package let models: ClusterModels
-    /// Whether a fallback engine takes pages of a language.
-    let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
 
-    package init(
-        questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes, resolver: SourceResolver,
-        mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
-    ) {
-        (self.questions, self.stores, self.indexes, self.mayRead) = (questions, stores, indexes, mayRead)
-        self.resolver = resolver
-        models = ClusterModels(questions: questions, stores: stores, indexes: indexes)
+    init(_ own: NodeAnswers) {
+        questions = ClusterQuestions(own: own)
+        indexes = SinkIndexes(dataDirectory: own.facts.dataDirectory, logger: own.engine.logger)
+        models = ClusterModels(questions: questions, indexes: indexes)
     }
 
     /// The sink that a submission goes with: that which it names, or that of the batch.

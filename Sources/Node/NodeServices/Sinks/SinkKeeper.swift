@@ -42,7 +42,7 @@ package final class SinkKeeper: Sendable {
     }
 
     /// Runs until its group stops it.
-    package func run(_ sinks: BatchSinks, _ logger: Logger) async {
+    package func run(_ sinks: BatchSinks) async {
         await runUntilShutdown { [self] in
             let (reader, reads) = (sinks.own.reader, sinks.own.reads)
             var duties = Duties<Duty>(.sink)
@@ -78,7 +78,7 @@ package final class SinkKeeper: Sendable {
                         duties.isTurn(duty, rank: rank, grace: grace, at: begin)
                     else { continue }
                     let problem: String? = await Self.perform(duty, sinks)
-                    if let problem { logger.debug("\(problem)") }
+                    if let problem { sinks.logger.debug("\(problem)") }
                     switch duty {
                     case .recheck(let id), .inspect(let id):
                         rest[id] = max(Self.recheckInterval, (sinks.loop.now - begin) * Self.recheckFactor)

@@ -59,11 +59,10 @@ package struct SinkPDFWriter: Sendable {
     let concurrency: Int
     let workers: AssemblyPool
     let sinks: BatchSinks
-    private let logger: Logger
     private let waiting = Waiting()
 
-    package init(sinks: BatchSinks, workers: WorkerPoolConfiguration, logger: Logger) {
-        (self.sinks, self.logger) = (sinks, logger)
+    package init(sinks: BatchSinks, workers: WorkerPoolConfiguration) {
+        self.sinks = sinks
         (self.workers, concurrency) = (AssemblyPool(workers), max(4, workers.slots))
     }
 
@@ -135,7 +134,7 @@ package struct SinkPDFWriter: Sendable {
     /// Records on the done ones among a file's parts why it has no PDF. Returns those that it has changed.
     func record(_ failure: Failure, of parts: [ReadRecord]) async throws -> [ReadRecord] {
         guard let source = parts.first?.record.specification.source else { return [] }
-        logger.warning("the PDF of \(source.text) cannot be made: \(failure.text)")
+        sinks.logger.warning("the PDF of \(source.text) cannot be made: \(failure.text)")
         for part in parts {
             guard let result = try part.result.map({ try ResultCodec.decode($0.body) }), result.isWhole else {
                 continue
@@ -239,7 +238,7 @@ package struct SinkPDFWriter: Sendable {
             source throws(Failure) in
             try original.file.verified(as: source)
         }
-        for warning in report.warnings { logger.warning("\(job.source.text): \(warning)") }
+        for warning in report.warnings { sinks.logger.warning("\(job.source.text): \(warning)") }
         return (try FileSource.openFile(SourceReference(bytes: path), maximumBytes: .max).get(), report.warnings)
     }
 }

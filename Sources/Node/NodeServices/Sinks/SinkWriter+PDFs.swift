@@ -4,6 +4,7 @@ import ClusterModel
 import Ledger
 import NodeCore
 import NodeEngine
+import NodeSupport
 import Results
 import Synchronization
 import SystemSupport
@@ -31,7 +32,7 @@ extension SinkWriter {
         let files: [[Int64]]
         let begin = ContinuousClock.now
         do {
-            storage = try Sink.storage(sink, stores).child(batch.id.name)
+            storage = try Sink.storage(sink, engine.options.stores).child(batch.id.name)
             files = try await BlockingQueue("sink-owed").run { [self] in try dueFiles(batch, shards) }
             // PDFs have fixed names, and a node behind a network partition may not know of the removal.
             if !files.isEmpty, try await storage.label()?.removed?.contains(batch.identity) == true {
@@ -100,7 +101,7 @@ extension SinkWriter {
                 let now: Instant = loop.now
                 // An outage of a store says nothing against the file, so its PDF waits as long as a job would.
                 let isLocal: Bool = parts.allSatisfy(\.record.specification.source.isPath)
-                let timeout: Duration = isLocal ? PDFDeliveryTracker.originalTimeout : sourceTimeout
+                let timeout: Duration = isLocal ? PDFDeliveryTracker.originalTimeout : engine.options.sourcePatience
                 let isFinal: Bool = withTracker(of: batch) { tracker in
                     parts.map { tracker.noteFailure(failure, of: $0.record.stamp, at: now, timeout: timeout) }.contains(
                         true)

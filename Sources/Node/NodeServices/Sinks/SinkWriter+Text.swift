@@ -3,6 +3,8 @@
 import ClusterModel
 import Ledger
 import NodeCore
+import NodeEngine
+import NodeSupport
 import Results
 import SystemSupport
 import Wire
@@ -34,7 +36,7 @@ extension SinkWriter {
         guard let sink = batch.sink else { return nil }
         var problem: String?
         do {
-            let storage = try Sink.storage(sink, stores).child(batch.id.name)
+            let storage = try Sink.storage(sink, engine.options.stores).child(batch.id.name)
             var gone: Set<RecordStamp> = withTracker(of: batch) { $0.stamps }
             var afterSequence: Int64 = 0
             while !Task.isCancelled {
@@ -141,7 +143,7 @@ extension SinkWriter {
             case .write(let isOwed):
                 // A stub implies that some sink has the whole result, so only what it adds to that is written.
                 let lineCount = writer.lineCount
-                try writer.add(SegmentRecord(record, result, node: result.map { nodeName($0.node) }))
+                try writer.add(SegmentRecord(record, result, node: result.map { engine.nodeName($0.node) }))
                 if writer.lineCount > lineCount {
                     try summary.add(
                         SinkEntry(

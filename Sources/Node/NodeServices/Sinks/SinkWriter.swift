@@ -47,15 +47,9 @@ package final class SinkWriter: Sendable {
     /// How long a node that ends waits for its sinks: what is left of its deadline, within these bounds.
     package static let flushTime = Duration.seconds(3)...Duration.seconds(30)
 
-    private let facts: NodeFacts
-    let loop: StepLoop
-    let reader: LedgerReader
-    let stores: RemoteStores
-    /// How long a store or web server that has an original may be unreachable.
-    let sourceTimeout: Duration
-    private let departure: Departure
-    let nodeName: @Sendable (NodeID) -> String
-    private let logger: Logger
+    let engine: NodeEngine
+    var loop: StepLoop { engine.loop }
+    var reader: LedgerReader { engine.reader }
     private let session: String
     let queue = BlockingQueue("sink-segments")
     private let state: Mutex<State>
@@ -65,23 +59,12 @@ package final class SinkWriter: Sendable {
     /// The PDFs that this process has delivered.
     let deliveredPDFCount = Atomic<UInt64>(0)
 
-    package init(
-        facts: NodeFacts, loop: StepLoop, reader: LedgerReader, stores: RemoteStores, sourceTimeout: Duration,
-        departure: Departure,
-        logger: Logger, nodeName: @escaping @Sendable (NodeID) -> String
-    ) {
-        self.facts = facts
-        self.loop = loop
-        self.reader = reader
-        self.stores = stores
-        self.sourceTimeout = sourceTimeout
-        self.departure = departure
-        self.logger = logger
-        self.nodeName = nodeName
-        state = Mutex(State(planner: DeliveryPlanner(node: facts.id)))
+    init(_ engine: NodeEngine) {
+        self.engine = engine
+        state = Mutex(State(planner: DeliveryPlanner(node: engine.facts.id)))
         var random = SystemRandomNumberGenerator()
         session =
-            "\(facts.id.description.prefix(8))-\(HexText.text(Bits128(high: random.next(), low: 0).bytes.prefix(8)))"
+            "\(engine.facts.id.description.prefix(8))-\(HexText.text(Bits128(high: random.next(), low: 0).bytes.prefix(8)))"
     }
 
     /// Writes until the group stops it, and then flushes.
@@ -107,7 +90,7 @@ package final class SinkWriter: Sendable {
     /// Writes all undelivered records when the node shuts down; nothing is written automatically afterwards. What a
     /// sink does not accept in time stays in the ledger. All calls share one deadline.
     package func flush() async {
-        let left = Duration.seconds(departure.remainingSeconds ?? 0)
+        let left = Duration.seconds(engine.departure.remainingSeconds ?? 0)
         let (ended, end) = AsyncStream<Void>.makeStream()
         let (deadline, writes) = state.withLock { state in
             state.isStopped = true
@@ -145,7 +128,7 @@ package final class SinkWriter: Sendable {
     private func writeEverything() async {
         // Its reply comes after the commit of the results that the slots have delivered.
         _ = try? await loop.ask { .delivered($0, []) }
-        let (reader, shards) = (reader, ShardSet.all(facts.layout))
+        let (reader, shards) = (reader, ShardSet.all(engine.facts.layout))
         guard let waiting = try? await queue.run({ try reader.undelivered(shards: shards) }) else { return }
         await withDiscardingTaskGroup { group in
             // One after the other at each sink: one that is away does not keep results from the others.
@@ -169,11 +152,11 @@ package final class SinkWriter: Sendable {
         await cancelWritesOfRemovedBatches()
         var waiting: [UndeliveredBatch] = []
         if snapshot.undeliveredCount > 0, loop.failing == nil {
-            let (reader, shards) = (reader, ShardSet.all(facts.layout))
+            let (reader, shards) = (reader, ShardSet.all(engine.facts.layout))
             guard let found = try? await queue.run({ try reader.undelivered(shards: shards) }) else { return true }
             waiting = found
         }
-        let (isLeaving, now) = (departure.stage != .serving, loop.now)
+        let (isLeaving, now) = (engine.departure.stage != .serving, loop.now)
         state.withLock { state in
             guard !state.isStopped else { return }
             for delivery in state.planner.plan(waiting, snapshot, isLeaving: isLeaving, at: now) {
@@ -209,11 +192,12 @@ package final class SinkWriter: Sendable {
         }
         guard before != after, !Task.isCancelled else { return }
         if let after {
-            logger.warning(
+            engine.logger.warning(
                 "results of batch \(id) stay in the cluster; delivery will be retried: \(after)",
                 metadata: ["batch": "\(id.name)"])
         } else {
-            logger.notice("the sink of batch \(id) is accepting results again", metadata: ["batch": "\(id.name)"])
+            engine.logger.notice(
+                "the sink of batch \(id) is accepting results again", metadata: ["batch": "\(id.name)"])
         }
     }
 

@@ -20,10 +20,7 @@ package struct Admissions: ClusterUser {
     let foreignLanguages = PeerLanguageCache()
     let silentBuckets = SilentBuckets()
 
-    package init(sinks: BatchSinks) { self.sinks = sinks }
-
     var questions: ClusterQuestions { sinks.questions }
-    var stores: RemoteStores { sinks.stores }
 
     /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
     func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {

@@ -73,11 +73,7 @@ final class SubmissionTasks: Sendable {
     private let state: Mutex<State> = Mutex(State())
     private let wakeUps = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
 
-    init(node: NodeID, loop: StepLoop, logger: Logger) {
-        self.node = node
-        self.loop = loop
-        self.logger = logger
-    }
+    init(_ engine: NodeEngine) { (node, loop, logger) = (engine.facts.id, engine.loop, engine.logger) }
 
     /// Starts supervising.
     func start(_ admissions: Admissions) {

@@ -5,6 +5,7 @@ import ClusterModel
 import Dispatch
 import ImageSources
 import NodeEngine
+import NodeSupport
 import Synchronization
 import Wire
 import WorkerPool
@@ -26,23 +27,18 @@ package final class VerifyWorkers: Sendable {
     private static let prefetchBytes = 64 << 20
 
     private let configuration: WorkerPoolConfiguration
-    private let node: NodeID
-    private let resolver: SourceResolver
+    private let engine: NodeEngine
     private let product: SampleWorkers.Product
     private let state = Mutex(State())
     /// Where workers are stopped, which blocks.
     private let stopping = DispatchQueue(label: "verify-workers")
 
     /// - Parameter workers: those of the node's queue.
-    package init(
-        beside workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver,
-        product: SampleWorkers.Product = .texts
-    ) {
+    init(beside workers: WorkerPoolConfiguration, of engine: NodeEngine, product: SampleWorkers.Product = .texts) {
         var configuration = workers
         configuration.slots = Self.slotCount(beside: workers.slots)
         self.configuration = configuration
-        self.node = node
-        self.resolver = resolver
+        self.engine = engine
         self.product = product
         idleTime = .seconds(15)
         callLimit = Limits.recogniseCallCount
@@ -50,12 +46,11 @@ package final class VerifyWorkers: Sendable {
 
     /// As many workers as the queue has, at the node's own CPU priority, so that the kernel runs them first. The caller
     /// limits the calls.
-    package init(aheadOf workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver) {
-        var configuration = workers
+    init(aheadOf engine: NodeEngine) {
+        var configuration = engine.options.workers
         configuration.niceness = 0
         self.configuration = configuration
-        self.node = node
-        self.resolver = resolver
+        self.engine = engine
         product = .texts
         idleTime = .seconds(300)
         callLimit = .max
@@ -109,7 +104,8 @@ package final class VerifyWorkers: Sendable {
                 workers = running
             } else {
                 workers = SampleWorkers(
-                    configuration, node: node, resolver: resolver, prefetchBytes: Self.prefetchBytes, product: product)
+                    configuration, node: engine.facts.id, resolver: engine.sources.resolver,
+                    prefetchBytes: Self.prefetchBytes, product: product)
                 workers.start()
                 state.workers = workers
             }

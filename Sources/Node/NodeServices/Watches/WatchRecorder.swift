@@ -30,13 +30,11 @@ final class WatchRecorder: ClusterUser {
 
     private let watch: Watch
     private let admissions: Admissions
-    private let logger: Logger
     private let state: Mutex<State> = Mutex(State())
 
-    init(_ watch: Watch, _ admissions: Admissions, logger: Logger) {
+    init(_ watch: Watch, _ admissions: Admissions) {
         self.watch = watch
         self.admissions = admissions
-        self.logger = logger
     }
 
     var questions: ClusterQuestions { admissions.questions }

@@ -53,12 +53,9 @@ package final class WatchSupervisor: Sendable {
     private let folders = BlockingQueue("watched-folders")
     private let state = Mutex(State())
 
-    package init(node: NodeID, loop: StepLoop, stores: RemoteStores, logger: Logger) {
-        self.node = node
-        self.loop = loop
-        self.stores = stores
-        self.logger = logger
-        tasks = SubmissionTasks(node: node, loop: loop, logger: logger)
+    init(_ engine: NodeEngine) {
+        (node, loop, stores, logger) = (engine.facts.id, engine.loop, engine.options.stores, engine.logger)
+        tasks = SubmissionTasks(engine)
     }
 
     /// Runs until its group stops it. Others take the watches over when they see that the node goes.
@@ -223,7 +220,7 @@ package final class WatchSupervisor: Sendable {
         guard state.withLock({ $0.running[watch.id] == nil && !$0.isStopped && $0.starts.isTurn(watch.id, at: now) })
         else { return }
         do throws(SubmissionError) {
-            let recorder = WatchRecorder(watch, admissions, logger: logger)
+            let recorder = WatchRecorder(watch, admissions)
             let runner = try makeRunner(watch, recorder)
             let isKept = state.withLock { state in
                 guard !state.isStopped else { return false }
