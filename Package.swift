@@ -318,7 +318,7 @@ let package = Package(
             "Sources/Node/NodeServices",
             uses:
                 """
-                AdminCodec CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
+                AdminCodec Algorithms CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
                 NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage PageFormats Reports ResultDatabases Results
                 SearchWords ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),

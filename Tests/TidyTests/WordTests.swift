@@ -78,8 +78,9 @@ import Testing
         ),
         (
             "Sources/Node/NodeServices/Submissions/Admissions+Listing.swift", "Task.sleep",
-            "rate of progress messages and of retries, and the time limit of a probe"
+            "rate of progress messages"
         ),
+        ("Sources/Node/NodeServices/Submissions/PrefixListing.swift", "Task.sleep", "pause before a listing resumes"),
         (
             "Sources/Node/NodeServices/Submissions/RepairRun.swift", "Task.sleep",
             "pause between passes and between surveys"

@@ -11,18 +11,11 @@ import Transport
 
 /// The address that this node advertises.
 package final class AddressWatch: Sendable {
-    /// What the watch acts on; made after it, because all of these consult it.
-    package struct Parts: Sendable {
-        package let gossip: GossipLoop
-        /// Asks the member at the first address to call this node at the second.
-        package let callBack: @Sendable (Endpoint, Endpoint) async -> CallBackOutcome
-        /// Closes the outgoing connections, which may be bound to the old address.
-        let reconnect: @Sendable () async -> Void
-    }
 
     private struct State {
         var choice: AddressChoice
-        var parts: Parts?
+        /// What the watch acts on; made after it, because its parts consult it.
+        var cluster: Cluster?
         /// The address through which this node joined: it is known to work, whatever that member advertises.
         var seed: Endpoint?
         var round: Task<Void, Never>?
@@ -95,13 +88,13 @@ package final class AddressWatch: Sendable {
         return problem.tcp == nil && problem.udp != nil
     }
 
-    package func start(_ parts: Parts) {
-        state.withLock { $0.parts = parts }
+    func start(_ cluster: Cluster) {
+        state.withLock { $0.cluster = cluster }
         guard !listen.isLoopback else { return }
         let polling = Task {
             for count in 1... {
                 do { try await Task.sleep(for: Self.pollInterval) } catch { return }
-                await poll(parts.gossip, resolvesName: count.isMultiple(of: Self.pollsPerLookup))
+                await poll(cluster.loop, resolvesName: count.isMultiple(of: Self.pollsPerLookup))
             }
         }
         state.withLock { $0.polling = polling }
@@ -109,7 +102,7 @@ package final class AddressWatch: Sendable {
 
     package func stop() {
         let tasks = state.withLock { state in
-            state.parts = nil
+            state.cluster = nil
             return [state.polling, state.round]
         }
         for task in tasks { task?.cancel() }
@@ -223,9 +216,9 @@ package final class AddressWatch: Sendable {
     private func round(onlyIfDue: Bool) -> Task<Void, Never>? {
         state.withLock { state in
             let isDue = state.choice.nextRound.map { $0 <= now } ?? false
-            guard state.round == nil, let parts = state.parts, isDue || !onlyIfDue else { return state.round }
+            guard state.round == nil, let cluster = state.cluster, isDue || !onlyIfDue else { return state.round }
             state.round = Task {
-                await askMembers(parts)
+                await askMembers(of: cluster)
                 self.state.withLock { $0.round = nil }
                 round(onlyIfDue: true)
             }
@@ -233,8 +226,8 @@ package final class AddressWatch: Sendable {
         }
     }
 
-    private func askMembers(_ parts: Parts) async {
-        let members = await parts.gossip.inspect { core, _ in core.members } ?? []
+    private func askMembers(of cluster: Cluster) async {
+        let members = await cluster.loop.inspect { core, _ in core.members } ?? []
         let others = members.filter { !$0.isSelf && $0.status.isPresent }.map(\.facts.endpoint).shuffled()
         let seed = others.isEmpty ? nil : state.withLock { $0.seed }
         let routes = ([seed].compactMap(\.self) + others).map(Self.route)
@@ -244,7 +237,7 @@ package final class AddressWatch: Sendable {
             for group in round.witnesses {
                 var reports: [CallBackOutcome] = []
                 for member in group where reports.last != .reported(ReachabilityProblem()) {
-                    reports.append(await parts.callBack(member, round.address))
+                    reports.append(await CallBack.ask(member, toCall: round.address, in: cluster))
                 }
                 outcomes.append(reports)
             }
@@ -264,9 +257,10 @@ package final class AddressWatch: Sendable {
             let value = input(&state.choice, time)
             let after = state.choice
             // Under the lock, so that the membership core hears of two changes in their order.
-            if after.advertised != before.advertised, let parts = state.parts {
-                parts.gossip.post(.address(after.advertised))
-                Task { await parts.reconnect() }
+            if after.advertised != before.advertised, let cluster = state.cluster {
+                cluster.loop.post(.address(after.advertised))
+                // The outgoing connections may be bound to the old address.
+                Task { await cluster.keys.withCurrent { try? cluster.clients.replace(keyring: $0) } }
             }
             if let problem = after.problem, problem != before.problem {
                 logger.error("\(problem.text(after.advertised)). \(Self.advice)")

@@ -19,11 +19,11 @@ package enum CloudZone {
     ) async -> NodeOptions {
         guard options.zone.isEmpty, let metadata = options.cloud?.metadata else { return options }
         var options = options
-        switch await ask(MetadataService(metadata, timeout: requestTimeout)) {
-        case .success(let zone):
+        do throws(MetadataError) {
+            let zone: String? = try await ask(MetadataService(metadata, timeout: requestTimeout))
             options.zone = zone ?? ""
             if let zone { logger.info("zone \(zone), from the \(metadata.cloud.title) metadata service") }
-        case .failure(let error):
+        } catch {
             let machine = try? ClusterFiles.machine(directory: options.dataDirectory)
             let stored = machine.flatMap { MetadataService.isZone($0.zone) ? $0.zone : nil }
             options.zone = stored ?? ""
@@ -33,15 +33,10 @@ package enum CloudZone {
         return options
     }
 
-    private static func ask(_ service: MetadataService) async -> Result<String?, MetadataError> {
-        var attempt = 1
-        while true {
-            do throws(MetadataError) {
-                return .success(try await service.zone())
-            } catch {
-                guard attempt < attemptCount else { return .failure(error) }
-                attempt += 1
-            }
+    private static func ask(_ service: MetadataService) async throws(MetadataError) -> String? {
+        for _ in 1..<attemptCount {
+            do { return try await service.zone() } catch { continue }
         }
+        return try await service.zone()
     }
 }

@@ -34,7 +34,6 @@ package final class Cluster: Sendable {
     private let joinState: JoinState
     private let latestMembership = Mutex(Finding.unknown("this node has stopped"))
     private let search: SeedSearch
-    private let seedCheck: SeedCheck
     package let address: AddressWatch
     /// Counts requests and messages that were not within the rules.
     package let malformed = Tally()
@@ -85,34 +84,16 @@ package final class Cluster: Sendable {
         joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
         calls = PeerCalls(
             clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
-        let posting = GossipLoopReference()
+        // The loop's own effects come back to it. That is a circle: the loop is made with what carries its effects out.
+        let reference = ClusterReference()
 
         feed = MemberFeed(
             isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: costs, departure: departure,
-            now: { posting.loop?.now ?? .origin }, tell: tell)
-        seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
+            now: { reference.value?.loop.now ?? .origin }, tell: tell)
         loop = GossipLoop(
             socket: socket,
             hooks: GossipHooks(
-                carryOut: { [address, calls] effect in
-                    guard let refusal = address.refusal(of: effect) else {
-                        return calls.carryOut(effect) { posting.loop?.post($0) }
-                    }
-                    posting.loop?.post(refusal)
-                },
-                onEvent: { [address, joinState, feed, seedCheck, calls] event, names in
-                    MembershipLog.note(event, names, to: logger)
-                    address.note(event)
-                    joinState.note(event)
-                    if case .joined(let endpoint, _) = event {
-                        feed.open()
-                        Task {
-                            let problem = await seedCheck.problem(of: endpoint, until: .now + SeedCheck.timeout)
-                            if let problem { logger.error("\(problem). Restart it with --advertise \(endpoint)") }
-                        }
-                        calls.dropSeeds()
-                    }
-                },
+                carryOut: { reference.value?.carryOut($0) }, onEvent: { reference.value?.note($0, $1) },
                 onMembers: { [feed] in feed.take($0) },
                 onTurn: onTurn,
                 onRefusal: { duplicate in
@@ -123,7 +104,6 @@ package final class Cluster: Sendable {
                     }
                     onFatal(Self.failure(duplicate, options.dataDirectory))
                 }, maySend: { [address] in address.maySend($0, to: $1) }))
-        posting.set(loop)
         keys = KeyringStore(keyring, directory: options.dataDirectory) { [loop, clients] ring in
             loop.replace(keyring: ring)
             do throws(TransportFailure) {
@@ -136,13 +116,8 @@ package final class Cluster: Sendable {
         search = SeedSearch(
             seeds, cluster: options.clusterName, identity: identity, endpoint: { [address] in address.endpoint }, logger
         )
-        address.start(
-            AddressWatch.Parts(
-                gossip: loop,
-                callBack: { [self] in
-                    await CallBack.ask($0, clients: clients, cluster: clusterIdentity, identity: identity, at: $1)
-                },
-                reconnect: { [self] in await keys.withCurrent { try? clients.replace(keyring: $0) } }))
+        reference.set(self)
+        address.start(self)
         open(self)
         let configuration = options.membership
         let facts = MemberFacts(
@@ -162,6 +137,24 @@ package final class Cluster: Sendable {
         }
         if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
         logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
+    }
+
+    private func carryOut(_ effect: MembershipEffect) {
+        if let refusal = address.refusal(of: effect) { return loop.post(refusal) }
+        calls.carryOut(effect) { [loop] in loop.post($0) }
+    }
+
+    private func note(_ event: MembershipEvent, _ names: MemberNames) {
+        MembershipLog.note(event, names, to: logger)
+        address.note(event)
+        joinState.note(event)
+        guard case .joined(let endpoint, _) = event else { return }
+        feed.open()
+        Task {
+            let problem = await SeedCheck(cluster: self).problem(of: endpoint, until: .now + SeedCheck.timeout)
+            if let problem { logger.error("\(problem). Restart it with --advertise \(endpoint)") }
+        }
+        calls.dropSeeds()
     }
 
     // MARK: Messages
@@ -274,7 +267,9 @@ package final class Cluster: Sendable {
                 "joined through \(joined.through), but \(problem)", hint: Self.addressHint, kind: .incomplete,
                 code: "address")
         }
-        if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.timeout)) {
+        if let problem = await SeedCheck(cluster: self).problem(
+            of: joined.through, until: min(deadline, .now + SeedCheck.timeout))
+        {
             throw OperationError(
                 "joined through \(joined.through), but \(problem)",
                 hint: "restart that node with --advertise \(joined.through)", kind: .incomplete, code: "address")
@@ -311,11 +306,4 @@ extension ClusterIdentity {
     init(name: String, shardCount: Int) {
         self.init(name: name, shardCount: shardCount, protocolVersions: Cluster.protocolVersions)
     }
-}
-
-/// Lets the loop's own effects post back to it. That is a circle: the loop is made with what carries its effects out.
-private final class GossipLoopReference: Sendable {
-    private let box = Mutex<GossipLoop?>(nil)
-    func set(_ loop: GossipLoop) { box.withLock { $0 = loop } }
-    var loop: GossipLoop? { box.withLock { $0 } }
 }

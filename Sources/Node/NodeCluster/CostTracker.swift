@@ -86,21 +86,17 @@ package final class CostTracker: Sendable {
     /// Saves the costs if a save is due or `isLast` is set. Costs are only informational, so a write error is logged
     /// and otherwise ignored. Call it on a queue that may block.
     package func keep(isLast: Bool, _ logger: Logger) {
-        do throws(OperationError) {
-            if isLast { try save(at: .now) } else { try saveWhenDue(at: .now) }
-        } catch {
-            logger.warning("cannot save the costs: \(error.message)")
-        }
-    }
-
-    /// Writes the file when it is time. Called on a queue where it may block.
-    func saveWhenDue(at now: ContinuousClock.Instant) throws(OperationError) {
+        let now: ContinuousClock.Instant = .now
         let isDue = state.withLock { state in
-            guard now >= state.nextSave else { return false }
+            guard isLast || now >= state.nextSave else { return false }
             state.nextSave = now + Self.saveInterval
             return true
         }
-        if isDue { try save(at: now) }
+        do throws(OperationError) {
+            if isDue { try save(at: now) }
+        } catch {
+            logger.warning("cannot save the costs: \(error.message)")
+        }
     }
 
     /// Writes the file; not that of a cluster of which nobody has said a price.

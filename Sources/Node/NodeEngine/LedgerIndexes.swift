@@ -29,7 +29,6 @@ package struct LedgerIndexes: Sendable {
     package func services(
         indexesResults: Bool, mayWork: @escaping @Sendable () -> Bool, _ logger: Logger
     ) -> [any Service] {
-        let (search, confidence) = (search, confidence)
         let rater = SearchIndexer(
             of: "confidence", update: { limit throws(LedgerError) in try confidence.update(limit: limit) },
             mayWork: mayWork, warn: { logger.warning("\($0)") })

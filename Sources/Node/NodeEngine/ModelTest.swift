@@ -2,6 +2,7 @@
 
 import ClusterModel
 import ImageSources
+import NodeSupport
 import OCR
 import Synchronization
 import SystemSupport
@@ -38,7 +39,7 @@ package struct ModelTest: Sendable {
         configuration.fastEngineOff = "this is a test"
         configuration.limits = RecognitionLimits()
         configuration.hardDeadline = Self.deadline
-        let verdict = FirstVerdict()
+        let verdict = Latch<Verdict>()
         let pool = WorkerPool(
             configuration, openSource: { _ in .success(OpenedSource(descriptor: file.descriptor, of: file)) },
             validate: { _ in true },
@@ -57,7 +58,10 @@ package struct ModelTest: Sendable {
             to: SlotIndex(0))
         pool.start()
         defer { pool.stop(deadline: .zero) }
-        return verdict.wait(isCancelled: isCancelled)
+        while !isCancelled() {
+            if let first = verdict.wait(.milliseconds(100)) { return first }
+        }
+        return .unknown
     }
 
     /// A line of block letters, as a PGM file.
@@ -65,27 +69,5 @@ package struct ModelTest: Sendable {
         let (width, height): (Int, Int) = isFullSize ? (2_480, 3_508) : (480, 160)
         let pixels: [UInt8] = TestLine.pixels(width: width, height: height, scale: 5, margin: 60)
         return Array("P5\n\(width) \(height)\n255\n".utf8) + pixels
-    }
-}
-
-private final class FirstVerdict: Sendable {
-    private let value = Mutex<ModelTest.Verdict?>(nil)
-    private let condition = MonotonicCondition()
-
-    func set(_ verdict: ModelTest.Verdict) {
-        value.withLock { $0 = $0 ?? verdict }
-        condition.lock()
-        condition.signal()
-        condition.unlock()
-    }
-
-    func wait(isCancelled: () -> Bool) -> ModelTest.Verdict {
-        condition.lock()
-        defer { condition.unlock() }
-        while !isCancelled() {
-            if let verdict = value.withLock({ $0 }) { return verdict }
-            _ = condition.wait(until: .now + .milliseconds(100))
-        }
-        return .unknown
     }
 }

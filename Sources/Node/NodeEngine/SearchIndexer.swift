@@ -1,6 +1,7 @@
 // Keeps an index of results up to date beside the work, so that whoever asks finds it complete.
 
 import ClusterModel
+import NodeSupport
 import ServiceLifecycle
 import Synchronization
 import SystemSupport
@@ -18,8 +19,7 @@ final class SearchIndexer: Service {
     private static let retryPause = Duration.seconds(60)
 
     private let name: String
-    private let isStopping: Mutex<Bool> = Mutex(false)
-    private let wakeUp = MonotonicCondition()
+    private let shutdown = Latch<Void>()
     private let update: @Sendable (Int) throws(LedgerError) -> Int
     private let mayWork: @Sendable () -> Bool
     private let warn: @Sendable (String) -> Void
@@ -45,34 +45,24 @@ final class SearchIndexer: Service {
         await withGracefulShutdownHandler {
             await BlockingQueue("\(name)-index").run { self.index() }
         } onGracefulShutdown: { [self] in
-            isStopping.withLock { $0 = true }
-            wakeUp.lock()
-            wakeUp.signal()
-            wakeUp.unlock()
+            shutdown.set(())
         }
     }
 
     private func index() {
         var hasFailed = false
-        while !isStopping.withLock({ $0 }) {
+        while shutdown.value == nil {
             do throws(LedgerError) {
                 // A step that is not full was the last one for now.
                 let count = mayWork() ? try update(Self.stepCount) : 0
                 hasFailed = false
-                if count < Self.stepCount { pause(for: Self.interval) }
+                if count < Self.stepCount { shutdown.wait(Self.interval) }
             } catch {
                 if !hasFailed { warn("new results are not in the \(name) index: \(error.message)") }
                 hasFailed = true
-                pause(for: Self.retryPause)
+                shutdown.wait(Self.retryPause)
             }
         }
     }
 
-    /// Waits for that time, or until the shutdown.
-    private func pause(for duration: Duration) {
-        let end = ContinuousClock.now + duration
-        wakeUp.lock()
-        defer { wakeUp.unlock() }
-        while !isStopping.withLock({ $0 }), wakeUp.wait(until: end) {}
-    }
 }

@@ -31,7 +31,6 @@ final class ExitWatchdog: @unchecked Sendable {
     /// How the node has ended, once only its connections remain to be closed.
     private var conclusion: (@Sendable () -> OperationError?)?
     private var isDisarmed = false
-    private var hasAnnouncedLeave = false
 
     /// - Parameter exit: ends the process, with a failure or with status 0.
     init(_ parts: NodeParts, exit: @escaping @Sendable (OperationError?) -> Void) {
@@ -61,12 +60,10 @@ final class ExitWatchdog: @unchecked Sendable {
     func disarm() { change { isDisarmed = true } }
 
     private func change<Value>(_ body: () -> Value) -> Value {
-        condition.lock()
-        defer {
+        condition.withLock {
             condition.broadcast()
-            condition.unlock()
+            return body()
         }
-        return body()
     }
 
     // MARK: On the thread
@@ -91,16 +88,14 @@ final class ExitWatchdog: @unchecked Sendable {
         let (departure, gossip) = (parts.ending.departure, parts.cluster.loop)
         let comesBack = departure.mode == .restart || parts.ending.startsAgain
         departure.abandon(failure)
-        Task { [self] in
+        let announced = Latch<Void>()
+        Task {
             await gossip.leave(comesBack: comesBack)
             await departure.waitForFollowers(within: Self.leaveTimeout)
-            change { hasAnnouncedLeave = true }
+            announced.set(())
         }
-        condition.lock()
-        let announcementEnd = ContinuousClock.now + Self.leaveTimeout
-        while !hasAnnouncedLeave, condition.wait(until: announcementEnd) {}
+        announced.wait(Self.leaveTimeout)
         let sent = ContinuousClock.now + Self.sendingTime
-        while condition.wait(until: sent) {}
-        condition.unlock()
+        condition.withLock { while condition.wait(until: sent) {} }
     }
 }

@@ -60,11 +60,6 @@ package struct HostNode: Sendable {
         try await service.admissions.installedChoices()
     }
 
-    /// The language and profile with which this node's own workers would recognise a page. Throws if they cannot.
-    package func recognition(language: String?, options: [String: String]) async throws -> (String, Profile) {
-        try await service.localRecognition(language: language, options: options)
-    }
-
     /// Workers that run before those of the queue.
     package func makePriorityWorkers() -> VerifyWorkers {
         VerifyWorkers(aheadOf: engine)

@@ -53,8 +53,8 @@ package final class GossipLoop: Sendable {
     private struct Shared {
         var items: [Item] = []
         var nextStream: UInt64 = 1
-        var exchanges: [StreamID: CheckedContinuation<ExchangeReply, Never>] = [:]
-        var probes: [StreamID: CheckedContinuation<GossipPacket?, Never>] = [:]
+        /// Who waits for the core's reply to a peer's request; gets nil when the loop has ended.
+        var replies: [StreamID: CheckedContinuation<MembershipEffect?, Never>] = [:]
         var hasEnded = false
         var endWaiters: [CheckedContinuation<Void, Never>] = []
     }
@@ -131,32 +131,26 @@ package final class GossipLoop: Sendable {
 
     /// The answer to a peer's half of an exchange.
     package func answer(_ state: StateExchange) async -> ExchangeReply {
-        await withCheckedContinuation { continuation in
-            let isQueued: Bool = whileRunning { shared in
-                let stream = Self.takeStream(&shared)
-                shared.exchanges[stream] = continuation
-                shared.items.append(.input(.exchangeRequested(stream, state)))
-            }
-            if !isQueued { continuation.resume(returning: .refused(.unavailable)) }
-        }
+        let effect: MembershipEffect? = await reply { .exchangeRequested($0, state) }
+        return if case .replyToExchange(_, let reply) = effect { reply } else { .refused(.unavailable) }
     }
 
     /// The answer to a peer's probe over TCP; nil where a datagram would not have been answered either.
     package func answer(_ probe: GossipPacket) async -> GossipPacket? {
+        if case .replyToProbe(_, let packet) = await reply(to: { .probeRequested($0, probe) }) { packet } else { nil }
+    }
+
+    private func reply(to request: (StreamID) -> MembershipInput) async -> MembershipEffect? {
         await withCheckedContinuation { continuation in
             let isQueued: Bool = whileRunning { shared in
-                let stream = Self.takeStream(&shared)
-                shared.probes[stream] = continuation
-                shared.items.append(.input(.probeRequested(stream, probe)))
+                // Numbers of peers' requests have the top bit set, so that they never meet those that the core gives.
+                let stream = StreamID(1 << 63 | shared.nextStream)
+                shared.nextStream += 1
+                shared.replies[stream] = continuation
+                shared.items.append(.input(request(stream)))
             }
             if !isQueued { continuation.resume(returning: nil) }
         }
-    }
-
-    /// Numbers of peers' requests have the top bit set, so that they never meet those that the core gives.
-    private static func takeStream(_ shared: inout Shared) -> StreamID {
-        defer { shared.nextStream += 1 }
-        return StreamID(1 << 63 | shared.nextStream)
     }
 
     /// Says good-bye and returns when that is done and the thread has ended.
@@ -249,10 +243,8 @@ package final class GossipLoop: Sendable {
         case .send(let packet, let endpoint):
             let bytes = sealer.seal(packet, with: lagging[endpoint])
             if hooks.maySend(packet, endpoint) { socket.send(bytes, to: endpoint) }
-        case .replyToExchange(let stream, let reply):
-            shared.withLock { $0.exchanges.removeValue(forKey: stream) }?.resume(returning: reply)
-        case .replyToProbe(let stream, let packet):
-            shared.withLock { $0.probes.removeValue(forKey: stream) }?.resume(returning: packet)
+        case .replyToExchange(let stream, _), .replyToProbe(let stream, _):
+            shared.withLock { $0.replies.removeValue(forKey: stream) }?.resume(returning: effect)
         case .event(let event): hooks.onEvent(event, MemberNames(core: core))
         case .raiseBoot:
             sealer.replace(identity: core.identity)
@@ -270,8 +262,7 @@ package final class GossipLoop: Sendable {
     private func finish() {
         let left: Shared = shared.withLock { exchange(&$0, with: Shared(hasEnded: true)) }
         for case .inspect(let read) in left.items { read(nil) }
-        for continuation in left.exchanges.values { continuation.resume(returning: .refused(.unavailable)) }
-        for continuation in left.probes.values { continuation.resume(returning: nil) }
+        for continuation in left.replies.values { continuation.resume(returning: nil) }
         for waiter in left.endWaiters { waiter.resume() }
         socket.close()
     }

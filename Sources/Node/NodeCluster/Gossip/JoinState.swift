@@ -9,7 +9,7 @@ import Transport
 /// Follows the membership core's tries to join.
 final class JoinState: Sendable {
     private struct State {
-        var waiters: [UInt64: CheckedContinuation<(Endpoint, Int), any Error>] = [:]
+        var waiters: [UInt64: CheckedContinuation<(through: Endpoint, members: Int), any Error>] = [:]
         var nextWaiter: UInt64 = 0
         var hasJoined = false
         /// Of the latest `join`.
@@ -58,10 +58,8 @@ final class JoinState: Sendable {
         switch event {
         case .joined(let endpoint, let members):
             let waiters = state.withLock { state in
-                state.hasJoined = true
-                state.complaints = [:]
-                defer { state.waiters = [:] }
-                return Array(state.waiters.values)
+                (state.hasJoined, state.complaints) = (true, [:])
+                return exchange(&state.waiters, with: [:]).values
             }
             for waiter in waiters { waiter.resume(returning: (endpoint, members)) }
         case .joinFailed(let endpoint, let why, _):
@@ -111,7 +109,7 @@ final class JoinState: Sendable {
     func join(_ seeds: [Endpoint], within timeout: Duration, _ begin: () -> Void) async throws -> (
         through: Endpoint, members: Int
     ) {
-        let answer = try await withCheckedThrowingContinuation { continuation in
+        try await withCheckedThrowingContinuation { continuation in
             let number = state.withLock { state in
                 (state.hasJoined, state.seeds) = (false, seeds)
                 state.complaints = [:]
@@ -132,7 +130,6 @@ final class JoinState: Sendable {
             }
             begin()
         }
-        return (answer.0, answer.1)
     }
 
     /// Ends a node that was started by `node join` and is still alone after that time.

@@ -5,6 +5,7 @@ import ClusterModel
 import Dispatch
 import Logging
 import Membership
+import NodeSupport
 import Synchronization
 import Wire
 
@@ -26,7 +27,7 @@ final class RegistryVisitor: Sendable {
     /// How often the schedule is consulted.
     private static let tick = Duration.seconds(2)
     /// How long a node that is exiting waits for the deletion of its entry; otherwise the entry expires.
-    private static let withdrawalTimeout = DispatchTimeInterval.seconds(1)
+    private static let withdrawalTimeout = Duration.seconds(1)
 
     private let seed: String
     private let registry: any SeedRegistry
@@ -151,13 +152,9 @@ final class RegistryVisitor: Sendable {
         let (task, written) = state.withLock { ($0.task, $0.written) }
         task?.cancel()
         guard let written else { return }
-        let (ends, end) = AsyncStream.makeStream(of: Void.self)
-        Task {
+        _ = try? await withTimeout(Self.withdrawalTimeout) { [registry] in
             await task?.value
-            try? await registry.delete(written)
-            end.finish()
+            try await registry.delete(written)
         }
-        DispatchQueue.global().asyncAfter(deadline: .now() + Self.withdrawalTimeout) { end.finish() }
-        for await _ in ends {}
     }
 }

@@ -19,15 +19,14 @@ package enum CallBack {
     static let promptReport: Duration = ClusterProbe.timeout + .seconds(1)
 
     /// Asks a member to call this node back.
-    static func ask(
-        _ member: Endpoint, clients: PeerClients, cluster: ClusterIdentity, identity: MemberIdentity, at own: Endpoint
-    ) async -> CallBackOutcome {
+    static func ask(_ member: Endpoint, toCall own: Endpoint, in cluster: Cluster) async -> CallBackOutcome {
         // Nobody answers this ping but the one who is asked: it names no target.
-        let ping = GossipPacket(sender: identity, kind: .gossip)
-        var request = GossipCodec.probeRequest(packet: ping, cluster: cluster)
+        let ping = GossipPacket(sender: cluster.identity, kind: .gossip)
+        var request = GossipCodec.probeRequest(packet: ping, cluster: cluster.clusterIdentity)
         request.callBack = GossipCodec.encode(own)
         let start = ContinuousClock.now
-        let answer = await clients.ask(PeerMethod.Probe.self, request, at: member, member: nil, timeout: timeout)
+        let answer = await cluster.clients.ask(
+            PeerMethod.Probe.self, request, at: member, member: nil, timeout: timeout)
         if case .failure(let failure) = answer, failure.kind == .timedOut { return .inconclusive }
         guard let response = try? answer.get(), response.hasTcpTrouble, response.hasUdpTrouble else {
             return .unavailable

@@ -32,13 +32,29 @@ package final class PeerSender: Sendable {
         /// Link probes go with the next delivery, however long the queue is. One of each kind.
         var probes: [CoordinationMessage] = []
         var isDelivering = false
+
+        /// Queues messages, and drops the oldest until the limits are kept; the newest stays.
+        mutating func add(_ items: [QueuedMessage]) {
+            for item in items {
+                if !item.message.isLinkProbe {
+                    queued.append(item)
+                    byteCount += item.byteCount
+                } else if !probes.contains(item.message) {
+                    probes.append(item.message)
+                }
+            }
+            var count = 0
+            while queued.count - count > Limits.sendQueueMessageCount
+                || (byteCount > Limits.sendQueueByteCount && queued.count - count > 1)
+            {
+                byteCount -= queued[count].byteCount
+                count += 1
+            }
+            queued.removeFirst(count)
+        }
     }
 
-    private struct State {
-        var outboxes: [NodeID: Outbox] = [:]
-    }
-
-    private let state = Mutex(State())
+    private let outboxes = Mutex<[NodeID: Outbox]>([:])
     private let deliver: @Sendable ([CoordinationMessage], NodeID) async -> Answer
 
     /// Pauses before a delivery that was refused as busy is tried again; then its messages are dropped.
@@ -52,35 +68,11 @@ package final class PeerSender: Sendable {
     /// Queues messages together, so that they share a call. Called on the step loop's thread.
     package func post(_ messages: [CoordinationMessage], to peer: NodeID) {
         let queued = messages.map { QueuedMessage(message: $0, byteCount: $0.approximateByteCount) }
-        let starts = state.withLock { state in
-            for item in queued {
-                if !item.message.isLinkProbe {
-                    state.outboxes[peer, default: Outbox()].queued.append(item)
-                    state.outboxes[peer]?.byteCount += item.byteCount
-                } else if state.outboxes[peer]?.probes.contains(item.message) != true {
-                    state.outboxes[peer, default: Outbox()].probes.append(item.message)
-                }
-            }
-            Self.shorten(&state.outboxes[peer, default: Outbox()])
-            let starts = state.outboxes[peer]?.isDelivering == false
-            state.outboxes[peer]?.isDelivering = true
-            return starts
+        let wasDelivering: Bool = outboxes.withLock { outboxes in
+            outboxes[peer, default: Outbox()].add(queued)
+            return exchange(&outboxes[peer, default: Outbox()].isDelivering, with: true)
         }
-        if starts { Task { await run(peer) } }
-    }
-
-    /// Drops the oldest until the limits are kept; the newest stays.
-    private static func shorten(_ outbox: inout Outbox) {
-        var count = 0
-        var byteCount = outbox.byteCount
-        while outbox.queued.count - count > Limits.sendQueueMessageCount
-            || (byteCount > Limits.sendQueueByteCount && outbox.queued.count - count > 1)
-        {
-            byteCount -= outbox.queued[count].byteCount
-            count += 1
-        }
-        outbox.queued.removeFirst(count)
-        outbox.byteCount = byteCount
+        if !wasDelivering { Task { await run(peer) } }
     }
 
     /// Repeats a delivery after each of a few pauses for as long as it is refused as busy.
@@ -102,9 +94,9 @@ package final class PeerSender: Sendable {
 
     /// The next delivery; nil, and nobody delivers any more, when nothing waits.
     private func take(for peer: NodeID) -> [CoordinationMessage]? {
-        state.withLock { state in
-            guard var outbox = state.outboxes[peer], !outbox.queued.isEmpty || !outbox.probes.isEmpty else {
-                state.outboxes[peer] = nil
+        outboxes.withLock { outboxes in
+            guard var outbox = outboxes[peer], !outbox.queued.isEmpty || !outbox.probes.isEmpty else {
+                outboxes[peer] = nil
                 return nil
             }
             var count = 0
@@ -119,7 +111,7 @@ package final class PeerSender: Sendable {
             outbox.probes = []
             outbox.queued.removeFirst(count)
             outbox.byteCount -= byteCount
-            state.outboxes[peer] = outbox
+            outboxes[peer] = outbox
             return taken
         }
     }

@@ -11,6 +11,7 @@
 import ClusterModel
 import Dispatch
 import ImageSources
+import NodeSupport
 import Synchronization
 import SystemSupport
 
@@ -28,13 +29,21 @@ package struct ContentMessage: Hashable, Sendable {
 
 /// Queues deduplication lookups and index updates for each peer, and sends them in batches.
 final class ContentSender: Sendable {
+    /// A lookup, and the job that the peer names for it.
+    private struct Question {
+        let content: ContentKey
+        let answer = Latch<JobKey?>()
+    }
+
     private struct Box {
         var questions: [Question] = []
         var notes: [ContentNote] = []
         var isCalling = false
         var isLingering = false
-        /// Not asked before; nanoseconds of uptime.
-        var quietUntil: UInt64 = 0
+        /// Not asked before.
+        var quietUntil: ContinuousClock.Instant = .now
+
+        var isEmpty: Bool { questions.isEmpty && notes.isEmpty }
     }
 
     private let boxes = Mutex<[NodeID: Box]>([:])
@@ -60,61 +69,51 @@ final class ContentSender: Sendable {
 
     /// Tells a peer about a result, some time.
     func note(_ note: ContentNote, to peer: NodeID) {
-        let starts = boxes.withLock { boxes in
-            boxes[peer, default: Box()].notes.append(note)
-            guard var box = boxes[peer] else { return false }
-            if box.notes.count > Limits.contentQueueCount {
-                box.notes.removeFirst(box.notes.count - Limits.contentQueueCount)
-            }
-            let starts = !box.isCalling && !box.isLingering
-            if starts { box.isLingering = true }
-            boxes[peer] = box
-            return starts
+        let starts: Bool = withBox(of: peer) { box in
+            box.notes.append(note)
+            box.notes.removeFirst(max(0, box.notes.count - Limits.contentQueueCount))
+            guard !box.isCalling, !box.isLingering else { return false }
+            box.isLingering = true
+            return true
         }
         guard starts else { return }
         DispatchQueue.global().asyncAfter(deadline: .now() + Self.linger) { [self] in
-            if begins(peer, endsLingering: true) { Task { await run(peer) } }
+            withBox(of: peer) { box in
+                box.isLingering = false
+                startCalls(to: peer, &box)
+            }
         }
     }
 
     /// Asks a peer for the job that has a content's result, blocking. Nil when it knows none or does not answer in time.
     func ask(_ content: ContentKey, at peer: NodeID, cancellation: SourceCancellation) -> JobKey? {
-        let question = Question(content)
-        let isTaken = boxes.withLock { boxes in
-            var box = boxes[peer] ?? Box()
-            guard DispatchTime.now().uptimeNanoseconds >= box.quietUntil,
-                box.questions.count < Limits.contentQueueCount
-            else { return false }
+        let question = Question(content: content)
+        let isTaken: Bool = withBox(of: peer) { box in
+            guard .now >= box.quietUntil, box.questions.count < Limits.contentQueueCount else { return false }
             box.questions.append(question)
-            boxes[peer] = box
+            startCalls(to: peer, &box)
             return true
         }
         guard isTaken else { return nil }
-        if begins(peer) { Task { await run(peer) } }
-        switch cancellation.withHandler({ question.end(.nobody) }, { question.wait(timeout) }) {
-        case .job(let job): return job
-        case .nobody: return nil
-        case .timedOut:
-            keepQuiet(peer)
-            return nil
+        if let job = cancellation.withHandler({ question.answer.set(nil) }, { question.answer.wait(timeout) }) {
+            return job
         }
+        question.answer.set(nil)
+        keepQuiet(peer)
+        return nil
     }
 
-    private func keepQuiet(_ peer: NodeID) {
-        let until = DispatchTime.now().uptimeNanoseconds &+ UInt64(quiet.nanoseconds)
-        boxes.withLock { $0[peer, default: Box()].quietUntil = until }
+    private func withBox<Value: Sendable>(of peer: NodeID, _ body: (inout Box) -> Value) -> Value {
+        boxes.withLock { body(&$0[peer, default: Box()]) }
     }
 
-    /// Whether the caller shall make calls to a peer: nobody does, and something waits.
-    private func begins(_ peer: NodeID, endsLingering: Bool = false) -> Bool {
-        boxes.withLock { boxes in
-            guard var box = boxes[peer] else { return false }
-            if endsLingering { box.isLingering = false }
-            let begins = !box.isCalling && !(box.questions.isEmpty && box.notes.isEmpty)
-            if begins { box.isCalling = true }
-            boxes[peer] = box
-            return begins
-        }
+    private func keepQuiet(_ peer: NodeID) { withBox(of: peer) { $0.quietUntil = .now + quiet } }
+
+    /// Begins to make calls to a peer if nobody does, and something waits.
+    private func startCalls(to peer: NodeID, _ box: inout Box) {
+        guard !box.isCalling, !box.isEmpty else { return }
+        box.isCalling = true
+        Task { await run(peer) }
     }
 
     private func run(_ peer: NodeID) async {
@@ -123,19 +122,17 @@ final class ContentSender: Sendable {
             if found == nil { keepQuiet(peer) }
             let jobs = Dictionary(
                 (found ?? []).map { ($0.content, $0.job) }, uniquingKeysWith: { first, _ in first })
-            for question in questions { question.end(jobs[question.content].map { .job($0) } ?? .nobody) }
+            for question in questions { question.answer.set(jobs[question.content]) }
         }
     }
 
     /// The next message for a peer, with the lookups that wait for its answer. If nothing is queued, returns nil and
     /// marks the peer as having no call in flight.
     private func take(for peer: NodeID) -> (ContentMessage, [Question])? {
-        boxes.withLock { boxes in
-            guard var box = boxes[peer] else { return nil }
-            defer { boxes[peer] = box }
+        withBox(of: peer) { box in
             // Nobody waits any more for those that ran out of time.
-            box.questions.removeAll { $0.hasEnded }
-            guard !(box.questions.isEmpty && box.notes.isEmpty) else {
+            box.questions.removeAll { $0.answer.value != nil }
+            guard !box.isEmpty else {
                 box.isCalling = false
                 return nil
             }
@@ -144,46 +141,6 @@ final class ContentSender: Sendable {
             box.questions.removeFirst(questions.count)
             box.notes.removeFirst(notes.count)
             return (ContentMessage(wanted: questions.map(\.content), notes: notes), questions)
-        }
-    }
-}
-
-/// One that waits for an answer.
-///
-/// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
-private final class Question: @unchecked Sendable {
-    enum Answer {
-        case job(JobKey)
-        case nobody, timedOut
-    }
-
-    let content: ContentKey
-    private let condition = MonotonicCondition()
-    private var answer: Answer?
-
-    init(_ content: ContentKey) { self.content = content }
-
-    var hasEnded: Bool {
-        condition.lock()
-        defer { condition.unlock() }
-        return answer != nil
-    }
-
-    /// The first answer counts.
-    func end(_ new: Answer) {
-        condition.lock()
-        if answer == nil { answer = new }
-        condition.signal()
-        condition.unlock()
-    }
-
-    func wait(_ timeout: Duration) -> Answer {
-        let end = ContinuousClock.now + timeout
-        condition.lock()
-        defer { condition.unlock() }
-        while true {
-            if let answer { return answer }
-            if !condition.wait(until: end), answer == nil { answer = .timedOut }
         }
     }
 }

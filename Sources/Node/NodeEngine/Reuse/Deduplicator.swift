@@ -103,10 +103,10 @@ package final class Deduplicator: @unchecked Sendable {
     }
 
     /// The deduplication counters since the node started.
-    package var metrics: DeduplicationMetrics { locked { counters } }
+    package var metrics: DeduplicationMetrics { condition.withLock { counters } }
 
     /// The number of jobs that are waiting for another job with the same content; for tests.
-    var followerCount: Int { locked { followingCount } }
+    var followerCount: Int { condition.withLock { followingCount } }
     private var followingCount = 0
 
     // MARK: A job's way
@@ -114,13 +114,14 @@ package final class Deduplicator: @unchecked Sendable {
     /// An assignment will run here and be answered by `ended`. Told again when a slot gets it.
     package func expect(_ assignment: Assignment) {
         guard assignment.epoch == 0, !assignment.hasExistingOCR else { return }
-        locked { if entries[JobEpoch(assignment)] == nil { entries[JobEpoch(assignment)] = Entry() } }
+        condition.withLock { if entries[JobEpoch(assignment)] == nil { entries[JobEpoch(assignment)] = Entry() } }
     }
 
     /// The bytes of its image are here. Blocks: hashes them, and looks for a result here and elsewhere.
-    func prepare(_ assignment: Assignment, _ source: ResolvedSource, cancellation: SourceCancellation) {
+    @Sendable func prepare(_ assignment: Assignment, _ source: ResolvedSource, cancellation: SourceCancellation) {
         let specification = assignment.specification
-        guard isExpected(assignment), let models = dependencies.models(specification.language, assignment.profile),
+        let isExpected: Bool = condition.withLock { entries[JobEpoch(assignment)] != nil }
+        guard isExpected, let models = dependencies.models(specification.language, assignment.profile),
             let digest = source.digest(of: specification.source, cache: digests)
         else { return }
         let content = ContentKeys.key(
@@ -131,16 +132,12 @@ package final class Deduplicator: @unchecked Sendable {
         lookup(for: content, assignment, cancellation: cancellation)
     }
 
-    var preparation: SourcePrefetcher.Preparation {
-        { assignment, source, cancellation in self.prepare(assignment, source, cancellation: cancellation) }
-    }
-
     /// The second half of `prepare`.
     package func lookup(for content: ContentKey, _ assignment: Assignment, cancellation: SourceCancellation) {
-        let known = locked { recent.result(content) != nil || underWay.contains(content) }
+        let known = condition.withLock { recent.result(content) != nil || underWay.contains(content) }
         // What is here, or will be when the slot comes, is not asked for elsewhere.
         let found = known ? nil : find(content, for: assignment.key, cancellation)
-        locked {
+        condition.withLock {
             guard var entry = entries[JobEpoch(assignment)] else { return }
             foundByteCount -= entry.found?.body.count ?? 0
             entry.content = content
@@ -195,7 +192,7 @@ package final class Deduplicator: @unchecked Sendable {
             learned = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
             if result.reused == nil { dependencies.learn(result.models, language, assignment.profile) }
         }
-        locked {
+        condition.withLock {
             if let entry = entries.removeValue(forKey: JobEpoch(assignment)) {
                 foundByteCount -= entry.found?.body.count ?? 0
                 if entry.isFirst, let content = entry.content { underWay.remove(content) }
@@ -214,7 +211,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// The slot that has it wants it back: it waits for nothing any more.
     package func cancel(_ assignment: Assignment) {
-        locked {
+        condition.withLock {
             entries[JobEpoch(assignment)]?.isCancelled = true
             condition.broadcast()
         }
@@ -222,7 +219,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// Nobody waits any more, now and later.
     package func stop() {
-        locked {
+        condition.withLock {
             isStopped = true
             condition.broadcast()
         }
@@ -232,7 +229,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// The answer to another node's questions; what it tells is remembered.
     package func answer(_ message: ContentMessage) -> [ContentNote] {
-        locked {
+        condition.withLock {
             for note in message.notes { index.note(note.content, note.job) }
             return message.wanted.compactMap { content in
                 index.job(content).map { ContentNote(content: content, job: $0) }
@@ -243,13 +240,13 @@ package final class Deduplicator: @unchecked Sendable {
     // MARK: Finding
 
     private func find(_ content: ContentKey, for key: JobKey, _ cancellation: SourceCancellation) -> StoredResult? {
-        let known = locked { index.job(content) }
+        let known = condition.withLock { index.job(content) }
         if let known, known != key, let result = result(of: known, content, cancellation) { return result }
         guard let home = dependencies.home(content), home != dependencies.node, !cancellation.isCancelled else {
             return nil
         }
         let job = dependencies.ask(content, home, cancellation)
-        locked {
+        condition.withLock {
             counters.asked += 1
             if job != nil { counters.found += 1 }
         }
@@ -264,20 +261,11 @@ package final class Deduplicator: @unchecked Sendable {
             return nil
         }
         if let copy = known.copy(for: content) { return copy }
-        locked { counters.refused += 1 }
+        condition.withLock { counters.refused += 1 }
         dependencies.onRefusal(job)
         return nil
     }
 
-    // MARK: The lock
-
-    private func isExpected(_ assignment: Assignment) -> Bool { locked { entries[JobEpoch(assignment)] != nil } }
-
-    private func locked<Value>(_ body: () -> Value) -> Value {
-        condition.lock()
-        defer { condition.unlock() }
-        return body()
-    }
 }
 
 extension Assignment {

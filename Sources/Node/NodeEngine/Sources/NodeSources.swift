@@ -68,7 +68,7 @@ package struct NodeSources: Sendable {
             options.reusesResults
             ? Deduplicator(parts.dependencies(names: models), journal: ContentJournal(in: options.dataDirectory)) : nil
         self.deduplicator = deduplicator
-        prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: deduplicator?.preparation)
+        prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: deduplicator?.prepare)
         self.reader = reader
         self.node = node
         self.loop = loop

@@ -139,26 +139,23 @@ extension AdminService {
     package func pause(
         request: Ocr_V1_PauseRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_PauseResponse {
-        var request = request
-        request.resume = false
-        return try await setPaused(request)
+        try await setPaused(true, request)
     }
 
     package func resume(
         request: Ocr_V1_PauseRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_PauseResponse {
-        var request = request
-        request.resume = true
-        return try await setPaused(request)
+        try await setPaused(false, request)
     }
 
-    private func setPaused(_ request: Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse {
-        if let other = try await questions.otherNode(request.hasNode ? request.node : nil) {
-            var forwarded = request
-            forwarded.clearNode()
-            return try await other.ask(PeerMethod.Pause.self, forwarded)
+    private func setPaused(_ isPaused: Bool, _ request: Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse {
+        var request = request
+        request.resume = !isPaused
+        guard let other = try await questions.otherNode(request.hasNode ? request.node : nil) else {
+            return try await setPausedHere(request)
         }
-        return try await setPausedHere(request)
+        request.clearNode()
+        return try await other.ask(PeerMethod.Pause.self, request)
     }
 
     /// Pauses or resumes this node, or the cluster through it.
@@ -185,9 +182,7 @@ extension AdminService {
         request: Ocr_V1_RemoveBatchRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_CountResponse {
         let batch = try await own.batch(named: request.name)
-        if let first = batch.improves, ModelCatalogue.isDeclaration(batch),
-            try await own.batches(named: nil).contains(where: { $0.id == first })
-        {
+        if let first = batch.improves, ModelCatalogue.isDeclaration(batch), try await own.batch(first) != nil {
             throw OperationError.refused(
                 "model-in-use", "this records a model that batch \(first.name) uses",
                 hint: "it is removed with that batch")

@@ -61,9 +61,7 @@ extension AdminService {
     package func wait(
         request: Ocr_V1_WaitRequest, response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>, context: GRPCCore.ServerContext
     ) async throws {
-        try await whileCallerWaits {
-            try await questions.wait(request, to: response) { await sinks.check(.close, of: $0, after: $1).worst }
-        }
+        try await whileCallerWaits { try await questions.wait(request, sinks: sinks, to: response) }
     }
 
     package func batches(
@@ -76,13 +74,7 @@ extension AdminService {
         request: Ocr_V1_ExportRequest, response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
         context: GRPCCore.ServerContext
     ) async throws {
-        try await whileCallerWaits {
-            try await questions.export(request, to: response) {
-                (await sinks.check(.export, of: $0, after: $1), sinks.keeper.memory(of: $0).exported)
-            } whole: {
-                try await sinks.wholeResults(of: $0, in: $1)
-            }
-        }
+        try await whileCallerWaits { try await questions.export(request, sinks: sinks, to: response) }
     }
 
     package func watches(

@@ -15,16 +15,19 @@ extension AdminService {
             hint: "tesseract --print-parameters lists them")
     }
 
+}
+
+extension HostNode {
     /// The language and profile with which this node's own workers would recognise a page. Throws if they cannot.
-    package func localRecognition(language: String?, options: [String: String]) async throws -> (String, Profile) {
+    package func recognition(language: String?, options: [String: String]) async throws -> (String, Profile) {
         var profile: Profile = try facts.defaultProfile.applying(options)
         profile.reader = nil
-        try requireVariables(of: profile)
-        if let complaint = own.languages.complaint(about: profile) {
+        try service.requireVariables(of: profile)
+        if let complaint = service.own.languages.complaint(about: profile) {
             throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }
-        if profile.quality == .auto { profile.autoModels = own.languages.lineModels() }
-        let reading = try await admissions.read(
+        if profile.quality == .auto { profile.autoModels = service.own.languages.lineModels() }
+        let reading = try await service.admissions.read(
             language: language ?? facts.defaultLanguage(for: profile), models: profile.models)
         if let complaint = reading.complaint { throw OperationError.missingLanguage(complaint) }
         return (reading.specification, profile)

@@ -127,11 +127,7 @@ extension AdminService {
         for batch in firsts
         where parameters.language != nil || request.hasBatch || firsts.count == 1 || parameters.usesBestModels {
             let language = parameters.language ?? batch.language
-            if let complaint = try await admissions.complaint(
-                about: language, models: parameters.profile(of: batch).models)
-            {
-                throw OperationError.missingLanguage(complaint)
-            }
+            try await admissions.require(language: language, models: parameters.profile(of: batch).models)
         }
         try await sinks.catchUp(firsts)
         let survey = try await questions.survey()
@@ -237,9 +233,7 @@ struct SecondPass {
         let survey: ClusterSurvey = try await questions.survey()
         guard survey.coversAllShards else { throw questions.incomplete(survey, "the second pass has not begun") }
         hasPassedOverJobs = survey.counts[first.id]?.pending ?? 0 > 0
-        var part = Ocr_V1_PeerExportRequest()
-        part.batch = first.id.name
-        part.generation = first.id.generation
+        var part = Ocr_V1_PeerExportRequest(first.id)
         part.outcomes = [Outcome.done.name]
         part.threshold = parameters.threshold
         var rows: [Ocr_V1_ExportRow] = []
@@ -318,13 +312,10 @@ struct SecondPass {
         let entries = submissions.map { specification in
             var specification = specification
             specification.batch = batch
-            return Submission(
-                key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
-                specification: specification)
+            return Submission(specification)
         }
         let admission =
             isDryRun ? try await admissions.preview(entries) : try await admissions.changes.admission(of: entries)
-        if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
         progress.newCount += UInt64(admission.new + admission.changed)
         progress.knownCount += UInt64(admission.known)
         progress.unanswered += UInt64(admission.unanswered)

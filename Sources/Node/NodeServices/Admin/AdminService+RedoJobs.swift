@@ -28,11 +28,7 @@ extension AdminService {
             }
             try await checkModels(for: parameters, of: first)
             let language = parameters.language ?? lines[0].language
-            if let complaint = try await admissions.complaint(
-                about: language, models: parameters.profile(of: first).models)
-            {
-                throw OperationError.missingLanguage(complaint)
-            }
+            try await admissions.require(language: language, models: parameters.profile(of: first).models)
             var own: Ocr_V1_RedoRequest = request
             own.jobs = lines.map(\.job)
             try await redo(own, in: first, response)

@@ -203,7 +203,7 @@ extension AdminService {
     private func admit(
         _ jobs: [RestoredJob], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Shortfall {
-        let members: [MemberView] = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let members: [MemberView] = await cluster.members()
         let others: Set<NodeID?> = Set(members.filter { $0.status != .left }.map(\.identity.id))
         // A member keeps its file, or this node's file of the same path would pass for a new version.
         let origin: @Sendable (JobSpecification) -> NodeID? = { [ownID = facts.id] job in
@@ -274,7 +274,7 @@ extension AdminService {
         specification.batch = batch
         specification.origin = origin(specification)
         var record = Record(
-            key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
+            key: specification.key,
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
         record.corrections = old.corrections

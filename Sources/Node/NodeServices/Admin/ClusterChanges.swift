@@ -11,6 +11,7 @@ import NodeSupport
 import ObjectStorage
 import Results
 import SystemSupport
+import Wire
 
 /// Makes them through this node.
 struct ClusterChanges: Sendable {
@@ -24,7 +25,7 @@ struct ClusterChanges: Sendable {
         try await Self.answer(of: own.loop.enqueue(make))
     }
 
-    static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
+    private static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
         do {
             return try await reply.value()
         } catch let error as LedgerError {
@@ -37,9 +38,15 @@ struct ClusterChanges: Sendable {
     /// Submits one chunk as it is.
     func admission(of submissions: [Submission]) async throws -> Admission {
         guard !submissions.isEmpty else { return Admission() }
-        guard case .submitted(let admission) = try await reply({ .submit($0, submissions) }) else {
+        return try await Self.admission(own.loop.enqueue { .submit($0, submissions) })
+    }
+
+    /// Waits for the reply to a chunk. Throws if its batch has been removed.
+    static func admission(_ reply: StepLoop.Reply) async throws -> Admission {
+        guard case .submitted(let admission) = try await answer(of: reply) else {
             throw OperationError("the node did not confirm the submission", code: "internal")
         }
+        if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
         return admission
     }
 
@@ -49,7 +56,6 @@ struct ClusterChanges: Sendable {
             var tryCount = 0
             while true {
                 let admission = try await admission(of: chunk)
-                if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
                 guard admission.unanswered > 0 else { break }
                 tryCount += 1
                 guard tryCount < Self.admissionTryCount else {
@@ -102,6 +108,16 @@ struct ClusterChanges: Sendable {
     func nextRun(_ id: UInt64, after earlier: SubmissionRecord?, kind: SubmissionRecord.Kind) -> SubmissionRecord {
         SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, kind: kind, owner: own.facts.id, boot: own.facts.boot)
     }
+}
+
+extension JobSpecification {
+    var key: JobKey { JobKeys.key(batch: batch, source: source, pages: pages) }
+    /// The key of the first job of its file.
+    var fileKey: JobKey { JobKeys.key(batch: batch, source: source, pages: .all) }
+}
+
+extension Submission {
+    init(_ job: JobSpecification) { self.init(key: job.key, specification: job) }
 }
 
 extension NodeAnswers {

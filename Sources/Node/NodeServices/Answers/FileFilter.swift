@@ -1,5 +1,6 @@
 // Which jobs belong in one page of a list of files. Each node applies it to its ledger.
 
+import Algorithms
 import ClusterModel
 import FoundationEssentials
 import Wire
@@ -74,13 +75,9 @@ struct FirstFiles: Sendable {
     mutating func add(_ line: Ocr_V1_JobLine) {
         let position = FileFilter.position(source: line.source, batch: line.batch)
         let rank: [UInt8] = order.rank(of: position)
-        var (low, high) = (0, files.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if files[middle].rank.lexicographicallyPrecedes(rank) { low = middle + 1 } else { high = middle }
-        }
-        guard low < limit, low == files.count || files[low].position != position else { return }
-        files.insert((rank, position, line), at: low)
+        let index: Int = files.partitioningIndex { !$0.rank.lexicographicallyPrecedes(rank) }
+        guard index < limit, index == files.count || files[index].position != position else { return }
+        files.insert((rank, position, line), at: index)
         if files.count > limit { files.removeLast() }
     }
 }

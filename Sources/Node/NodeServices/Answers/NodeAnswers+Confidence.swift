@@ -34,7 +34,7 @@ extension NodeAnswers {
             throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
         }
         let batch = request.hasBatch ? try await batchID(of: request) : nil
-        let (confidence, reader) = (indexes.confidence, reader)
+        let confidence = indexes.confidence
         while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpTimeout) }) {}
         let batches: [Batch] = try await self.batches(named: nil)
         var sent: UInt64 = 0
@@ -78,9 +78,7 @@ extension NodeAnswers {
     private static func lowConfidenceLine(_ entry: ReadRecord, below limit: PageThreshold, _ batches: [Batch])
         -> Ocr_V1_JobLine?
     {
-        guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false) else {
-            return nil
-        }
+        guard let result = entry.summary else { return nil }
         let selected: [Int] = result.pageIndices(below: limit)
         guard let worst = selected.map({ result.pages[$0].reviewConfidence ?? 0 }).min() else { return nil }
         var line = line(entry.record)

@@ -49,11 +49,14 @@ extension NodeAnswers {
                 for entry in page where wanted.isEmpty || wanted.contains(entry.record.outcome) {
                     var row: Ocr_V1_ExportRow
                     if let below {
-                        guard let lowConfidence = lowConfidenceRow(entry, below: below) else { continue }
-                        row = lowConfidence
+                        guard let result = entry.summary, !result.pageIndices(below: below).isEmpty else { continue }
+                        row = jobRow(entry.record, filePageCount: result.filePageCount)
                     } else if request.splitFiles {
-                        guard let first = try firstPartRow(entry) else { continue }
-                        row = first
+                        guard entry.record.specification.pages == .all, let stored = entry.result,
+                            let pages = try ResultCodec.decode(stored.body, withOutputs: false).filePageCount,
+                            PageSplit.isSplit(pageCount: pages)
+                        else { continue }
+                        row = jobRow(entry.record, filePageCount: pages)
                     } else if request.splitParts {
                         guard let stored = entry.result,
                             try ResultCodec.decode(stored.body, withOutputs: false).filePageCount != nil
@@ -103,28 +106,18 @@ extension NodeAnswers {
         return row
     }
 
-    /// The export row of a job that needs a second pass; nil if the review would not list it.
-    func lowConfidenceRow(_ entry: ReadRecord, below limit: PageThreshold) -> Ocr_V1_ExportRow? {
-        guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
-            !result.pageIndices(below: limit).isEmpty
-        else { return nil }
-        var row = row(entry.record, nil)
-        row.specification = CoordinationCodec.encode(entry.record.specification)
-        if let pages = result.filePageCount { row.filePages = UInt32(clamping: pages) }
+    /// A done job from which other jobs are derived: a second pass, or in a repair the further parts of its file.
+    private func jobRow(_ record: Record, filePageCount: Int?) -> Ocr_V1_ExportRow {
+        var row = row(record, nil)
+        row.specification = CoordinationCodec.encode(record.specification)
+        if let filePageCount { row.filePages = UInt32(clamping: filePageCount) }
         return row
     }
+}
 
-    /// A done job from which a repair derives the further parts of its file; nil for any other job.
-    private func firstPartRow(_ entry: ReadRecord) throws -> Ocr_V1_ExportRow? {
-        guard entry.record.specification.pages == .all, let stored = entry.result,
-            let pages = try ResultCodec.decode(stored.body, withOutputs: false).filePageCount,
-            PageSplit.isSplit(pageCount: pages)
-        else { return nil }
-        var row = row(entry.record, nil)
-        row.specification = CoordinationCodec.encode(entry.record.specification)
-        row.filePages = UInt32(clamping: pages)
-        return row
-    }
+extension ReadRecord {
+    /// Its result without the outputs; nil if it has none that can be read.
+    var summary: JobResult? { result.flatMap { try? ResultCodec.decode($0.body, withOutputs: false) } }
 }
 
 /// An export's position in its batch.

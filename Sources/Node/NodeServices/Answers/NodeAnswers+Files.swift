@@ -14,7 +14,7 @@ extension NodeAnswers {
         let shards = try shards(request.shards)
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
         let batch = request.hasBatch ? try await batchID(of: request) : nil
-        let (filter, reader) = (FileFilter(request.files), reader)
+        let filter = FileFilter(request.files)
         if filter.order == .natural {
             try await write(Ocr_V1_JobLine.with { $0.sortsNaturally = true })
         }
@@ -44,10 +44,7 @@ extension NodeAnswers {
     private func lineWithPages(_ record: Record) async throws -> Ocr_V1_JobLine {
         var line = Self.line(record)
         guard record.outcome == .done else { return line }
-        let result: JobResult? = try await reads.run {
-            try reader.record(record.key)?.result.flatMap { try? ResultCodec.decode($0.body, withOutputs: false) }
-        }
-        if let result { line.describeFile(from: result) }
+        if let result = try await read({ try $0.record(record.key)?.summary }) { line.describeFile(from: result) }
         return line
     }
 }

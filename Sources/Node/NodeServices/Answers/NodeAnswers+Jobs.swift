@@ -165,7 +165,7 @@ extension NodeAnswers {
                 detail.originID = origin.description
             }
             if let digest = record.resultDigest { detail.resultDigest = digest.hex }
-            if let result = entry.result, let decoded = try? ResultCodec.decode(result.body, withOutputs: false) {
+            if let decoded = entry.summary {
                 detail.node = nodeName(decoded.node)
                 detail.line.describeFile(from: decoded)
                 if let reused = decoded.reused { detail.reused = reused.description }

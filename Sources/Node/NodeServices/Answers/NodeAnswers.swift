@@ -63,9 +63,8 @@ extension NodeAnswers {
         guard let found = named.first ?? live.first(where: { $0.id.selector == name }) else {
             let membership: Finding = await membership()
             guard membership.state == .proved else {
-                throw OperationError(
-                    "batch \(name) is not known here, and \(membership.detail)", hint: "ask a member of the cluster",
-                    kind: .incomplete, code: "incomplete")
+                throw OperationError.incomplete(
+                    "batch \(name) is not known here, and \(membership.detail)", hint: "ask a member of the cluster")
             }
             throw OperationError.notFound("there is no batch \(name)", hint: "see `node batches`")
         }
@@ -110,6 +109,9 @@ extension NodeAnswers {
         return try await batch(named: request.batch).id
     }
 
+    /// Nil if it has been removed, or has not reached this node yet.
+    func batch(_ id: BatchID) async throws -> Batch? { try await batches(named: nil).first { $0.id == id } }
+
     /// The label of a node, as far as this one knows it.
     func nodeName(_ id: NodeID) -> String { engine.nodeName(id) }
 
@@ -136,9 +138,18 @@ extension NodeAnswers {
 
 /// A peer's request that can name a batch.
 protocol BatchRequest {
-    var batch: String { get }
-    var generation: UInt32 { get }
+    var batch: String { get set }
+    var generation: UInt32 { get set }
     var hasGeneration: Bool { get }
+    init()
+}
+
+extension BatchRequest {
+    /// For one batch, or all (nil).
+    init(_ batch: BatchID?) {
+        self.init()
+        if let batch { (self.batch, generation) = (batch.name, batch.generation) }
+    }
 }
 
 extension Ocr_V1_PeerListRequest: BatchRequest {}
@@ -148,6 +159,11 @@ extension Ocr_V1_PeerSearchRequest: BatchRequest {}
 
 extension OperationError {
     static let starting: OperationError = OperationError("the node is starting", kind: .unavailable, code: "starting")
+
+    /// For an answer or a change that may lack something: exit status 2.
+    static func incomplete(_ message: String, hint: String = "") -> OperationError {
+        OperationError(message, hint: hint, kind: .incomplete, code: "incomplete")
+    }
 
     /// The refusal for a complaint of `InstalledLanguages`.
     static func missingLanguage(_ complaint: (message: String, hint: String)) -> OperationError {

@@ -32,8 +32,7 @@ extension AdminService {
         let (queue, cancellation) = (BlockingQueue("original"), SourceCancellation())
         let fetched: Result<ResolvedSource, Failure> = await withTaskCancellationHandler {
             await queue.run { [resolver] in
-                resolver.original(
-                    of: JobKeys.key(batch: job.batch, source: job.source, pages: .all), job, cancellation: cancellation)
+                resolver.original(of: job.fileKey, job, cancellation: cancellation)
             }
         } onCancel: {
             cancellation.cancel()

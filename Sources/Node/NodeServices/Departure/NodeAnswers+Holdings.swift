@@ -20,9 +20,8 @@ extension NodeAnswers {
     func requireMembership(_ consequence: String) async throws {
         let membership: Finding = await membership()
         guard membership.state != .proved else { return }
-        throw OperationError(
-            "\(membership.detail): \(consequence)", hint: "ask a member of the cluster, or name a batch with --batch",
-            kind: .incomplete, code: "incomplete")
+        throw OperationError.incomplete(
+            "\(membership.detail): \(consequence)", hint: "ask a member of the cluster, or name a batch with --batch")
     }
 
     /// Counts the records of this ledger, of all shards, that no sink has. Works after the ledger is closed for writing.

@@ -6,6 +6,7 @@ import Coordination
 import FoundationEssentials
 import GRPCCore
 import Ledger
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
@@ -16,14 +17,8 @@ import Wire
 
 extension ClusterQuestions {
     /// The results of a batch in their order: a header, the rows, a summary.
-    ///
-    /// - Parameters:
-    ///   - inspect: checks the sink of a batch without changing it, and gives what it has found there.
-    ///   - whole: gives the results of done jobs with their texts, from the sink if necessary.
     package func export(
-        _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
-        inspect: (BatchID, ClusterSurvey) async -> (finding: Finding, inventory: SinkInventory?),
-        whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
+        _ request: Ocr_V1_ExportRequest, sinks: BatchSinks, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>
     ) async throws {
         let batch = try await own.batch(named: request.batch)
         for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
@@ -57,16 +52,15 @@ extension ClusterQuestions {
         // The client refuses an export that is known to be partial, or marks it as such.
         let isPartial: Bool = header.header.counts.pending + header.header.counts.running + header.header.unsunk > 0
         if header.header.hasSink, !request.records, !isPartial {
-            let (finding, inventory) = await inspect(batch.id, survey)
-            if finding.state == .proved, let inventory {
+            let finding: Finding = await sinks.check(.export, of: batch.id, after: survey)
+            if finding.state == .proved, let inventory = sinks.keeper.memory(of: batch.id).exported {
                 header.header.sinkInventory = Data(inventory.json)
             } else if request.partial {
                 header.header.sinkLoss = finding.detail
             } else {
-                throw OperationError(
+                throw OperationError.incomplete(
                     "\(finding.detail): nothing was written",
-                    hint: "use --partial to export what is there, or --from to read the sink without its cluster",
-                    kind: .incomplete, code: "incomplete")
+                    hint: "use --partial to export what is there, or --from to read the sink without its cluster")
             }
         }
         if request.records {
@@ -88,7 +82,9 @@ extension ClusterQuestions {
         }
         func sendHeld() async throws {
             let done: [Int] = held.indices.filter { held[$0].hasResult }
-            for (index, result) in zip(done, try await whole(done.map { Ocr_V1_JobDetail(held[$0]) }, batch)) {
+            let whole: [JobResult] = try await sinks.wholeResults(
+                of: done.map { Ocr_V1_JobDetail(held[$0]) }, in: batch)
+            for (index, result) in zip(done, whole) {
                 held[index].result = Data(try ResultCodec.encode(result).body)
             }
             for row in exchange(&held, with: []) { try await send(row) }
@@ -119,9 +115,7 @@ extension ClusterQuestions {
             }
             return
         }
-        var part = Ocr_V1_PeerExportRequest()
-        part.batch = batch.id.name
-        part.generation = batch.id.generation
+        var part = Ocr_V1_PeerExportRequest(batch.id)
         part.outcomes = request.outcomes
         if request.hasAfter { part.after = request.after }
         part.natural = request.natural

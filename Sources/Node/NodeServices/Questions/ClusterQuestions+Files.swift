@@ -5,6 +5,7 @@ import ClusterModel
 import FoundationEssentials
 import SwiftProtobuf
 import Synchronization
+import SystemSupport
 import Wire
 
 extension ClusterQuestions {
@@ -79,15 +80,10 @@ extension ClusterQuestions {
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
             if !line.sortsNaturally, !hidden.contains(line.batch) { take(line) }
         }
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (node, shards) in chosenNodes(survey) {
-                var part = request
-                part.shards = shards.words
-                group.addTask { [part] in
-                    try await list(part, on: node, receive)
-                }
-            }
-            try await group.waitForAll()
+        _ = try await chosenNodes(survey).concurrentMap(limit: .max) { node, shards in
+            var part = request
+            part.shards = shards.words
+            try await list(part, on: node, receive)
         }
     }
 }

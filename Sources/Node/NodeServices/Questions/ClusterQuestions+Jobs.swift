@@ -210,9 +210,7 @@ extension ClusterQuestions {
             (part.distribution, part.byAccuracy) = (true, byAccuracy)
             try await list(part, on: node, add)
         }
-        var line = Ocr_V1_JobLine()
-        line.distribution = sums.withLock { $0 }
-        return line
+        return Ocr_V1_JobLine.with { $0.distribution = sums.withLock { $0 } }
     }
 
     /// About that of a job's line.
@@ -315,13 +313,5 @@ extension ClusterQuestions {
             let giver = passes.keys.sorted().first { found[$0]?.resultDigest == details[index].resultDigest }
             if let giver, let name = passes[giver] { details[index].secondBatch = name }
         }
-    }
-}
-
-extension Ocr_V1_PeerListRequest {
-    /// For one batch, or all (nil).
-    init(_ batch: BatchID?) {
-        self.init()
-        if let batch { (self.batch, generation) = (batch.name, batch.generation) }
     }
 }

@@ -13,8 +13,7 @@ extension ClusterQuestions {
         async throws
     {
         guard batch.improves == nil, BatchStatus(Self.status(of: batch.id, survey)).mayHaveSplitFiles else { return }
-        var request = Ocr_V1_PeerExportRequest()
-        (request.batch, request.generation) = (batch.id.name, batch.id.generation)
+        var request = Ocr_V1_PeerExportRequest(batch.id)
         (request.outcomes, request.splitParts) = ([Outcome.done.name], true)
         var filter = StalePageFilter()
         try await merged(request, chosenNodes(survey)) { row in

@@ -8,14 +8,10 @@ import Ledger
 import SearchWords
 import SwiftProtobuf
 import Synchronization
+import SystemSupport
 import Wire
 
 extension ClusterQuestions {
-    /// Indexing progress or the final answer from one node of a search, which is identified by its index.
-    private enum SearchEvent: Sendable {
-        case indexing(node: Int, missing: UInt64)
-        case end(node: Int, SearchResults)
-    }
 
     /// Answers with the hits of a `SearchMerge`, and then fails if other pages may match too.
     package func search(
@@ -68,79 +64,69 @@ extension ClusterQuestions {
         _ request: Ocr_V1_PeerSearchRequest, _ nodes: [(node: RemoteNode?, shards: ShardSet)],
         tell: (UInt64) async throws -> Void
     ) async throws -> [SearchResults] {
-        var lists: [SearchResults] = Array(repeating: SearchResults(), count: nodes.count)
-        let (events, maker) = AsyncStream.makeStream(of: SearchEvent.self)
-        if nodes.isEmpty { maker.finish() }
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (index, (node, shards)) in nodes.enumerated() {
+        let (updates, report) = AsyncStream.makeStream(of: (node: Int, missing: UInt64).self)
+        async let lists: [SearchResults] = {
+            defer { report.finish() }
+            return try await nodes.indices.concurrentMap(limit: .max) { index in
+                defer { report.yield((index, 0)) }
                 var part = request
-                part.shards = shards.words
-                group.addTask { [part] in
-                    // Always report an end, so that the loop below never waits for an event that does not come.
-                    defer { maker.yield(.end(node: index, SearchResults())) }
-                    let list = Mutex(SearchResults())
-                    let receive: @Sendable (Ocr_V1_SearchHit) async throws -> Void = { hit in
-                        guard !hit.hasIndexing else {
-                            maker.yield(.indexing(node: index, missing: hit.indexing))
-                            return
-                        }
-                        list.withLock { list in
-                            if hit.hasSummary {
-                                list.gaps = hit.summary.gaps
-                                guard part.names, !hit.summary.names else { return }
-                                list.shortfall = .missedPages(
-                                    "a node of an earlier release finds only the exact name", hint: "upgrade all nodes")
-                            } else if list.hits.count < Int(part.limit) {
-                                list.hits.append(PageHit(hit))
-                            }
-                        }
-                    }
-                    do {
-                        if let node {
-                            try await node.follow(PeerMethod.SearchShards.self, part, receive: receive)
-                        } else {
-                            try await own.searchHere(part, receive)
-                        }
-                    } catch let error as OperationError where error.kind == .incomplete {
-                        list.withLock { $0.shortfall = error }
-                    }
-                    maker.yield(.end(node: index, list.withLock { $0 }))
-                }
+                part.shards = nodes[index].shards.words
+                return try await found(part, on: nodes[index].node) { report.yield((index, $0)) }
             }
-            var missing = Array(repeating: 0 as UInt64, count: nodes.count)
-            var toldAt: ContinuousClock.Instant?
-            var open = Set(nodes.indices)
-            for await item in events {
-                switch item {
-                case .end(let node, let list):
-                    // Only a node's first end event counts.
-                    if open.remove(node) != nil { lists[node] = list }
-                    missing[node] = 0
-                case .indexing(let node, let count): missing[node] = min(count, UInt64(UInt32.max))
-                }
-                if open.isEmpty { break }
-                let isDue = toldAt.map { .now - $0 >= NodeAnswers.progressInterval } ?? true
-                if isDue, case let sum = missing.reduce(0, +), sum > 0 {
-                    toldAt = .now
-                    try await tell(sum)
-                }
+        }()
+        var missing = Array(repeating: 0 as UInt64, count: nodes.count)
+        var toldAt: ContinuousClock.Instant?
+        for await (node, count) in updates {
+            missing[node] = min(count, UInt64(UInt32.max))
+            let isDue = toldAt.map { .now - $0 >= NodeAnswers.progressInterval } ?? true
+            if isDue, case let sum = missing.reduce(0, +), sum > 0 {
+                toldAt = .now
+                try await tell(sum)
             }
-            try await group.waitForAll()
         }
-        return lists
+        return try await lists
+    }
+
+    /// The answer of another node, or of this one (nil).
+    private func found(
+        _ request: Ocr_V1_PeerSearchRequest, on node: RemoteNode?, onIndexing: @escaping @Sendable (UInt64) -> Void
+    ) async throws -> SearchResults {
+        let list = Mutex(SearchResults())
+        let receive: @Sendable (Ocr_V1_SearchHit) async throws -> Void = { hit in
+            guard !hit.hasIndexing else { return onIndexing(hit.indexing) }
+            list.withLock { list in
+                if hit.hasSummary {
+                    list.gaps = hit.summary.gaps
+                    guard request.names, !hit.summary.names else { return }
+                    list.shortfall = .missedPages(
+                        "a node of an earlier release finds only the exact name", hint: "upgrade all nodes")
+                } else if list.hits.count < Int(request.limit) {
+                    list.hits.append(PageHit(hit))
+                }
+            }
+        }
+        do {
+            if let node {
+                try await node.follow(PeerMethod.SearchShards.self, request, receive: receive)
+            } else {
+                try await own.searchHere(request, receive)
+            }
+        } catch let error as OperationError where error.kind == .incomplete {
+            list.withLock { $0.shortfall = error }
+        }
+        return list.withLock { $0 }
     }
 }
 
 extension Ocr_V1_PeerSearchRequest {
     /// The query is sent as parsed, so that every release reads it alike.
     init(_ question: SearchMerge.Question, in batch: BatchID?) {
-        self.init()
+        self.init(batch)
         (limit, forSuggestions) = (UInt32(question.limit), question.isForSuggestions)
         let near = NearQuery(question.query, nameVariants: question.nameVariants)
         (names, variants) = (question.nameVariants != nil, question.nameVariants ?? [])
         query = near.exact
         if near.hasMarks { nearQuery = near.text }
-        if let batch { (self.batch, generation) = (batch.name, batch.generation) }
     }
 }
 

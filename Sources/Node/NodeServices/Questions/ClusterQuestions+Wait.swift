@@ -5,6 +5,7 @@ import ClusterModel
 import Coordination
 import GRPCCore
 import Membership
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Reports
@@ -25,10 +26,9 @@ extension ClusterQuestions {
 
     /// How some work goes, until it has ended.
     ///
-    /// - Parameter checkSinks: runs when only the sinks of the batches are left to prove.
+    /// - Parameter sinks: checked when only the sinks of the batches are left to prove.
     package func wait(
-        _ request: Ocr_V1_WaitRequest, to response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>,
-        checkSinks: ([Batch], ClusterSurvey) async -> Finding
+        _ request: Ocr_V1_WaitRequest, sinks: BatchSinks, to response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>
     ) async throws {
         let name = request.hasBatch ? request.batch : nil
         var last: Ocr_V1_WaitProgress?
@@ -55,7 +55,7 @@ extension ClusterQuestions {
             }
             let checksSinks: Bool = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
-            if checksSinks { claim.sink = await checkSinks(batches, survey) }
+            if checksSinks { claim.sink = await sinks.check(.close, of: batches, after: survey).worst }
             if claim.sink.state == .proved, batches.contains(where: { $0.sink != nil }) {
                 // The proof may cover jobs that another node has restored from the sink since they were counted.
                 guard try await haveSameCounts(batches, as: survey) else { continue }
@@ -138,20 +138,15 @@ extension ClusterQuestions {
         let passes: [Batch] = isAll ? batches.filter { $0.improves != nil } : Array(batches.dropFirst())
         let wanted = batches.map(\.id).filter { id in !passes.contains { $0.id == id } }
         var progress = Ocr_V1_WaitProgress()
-        for id in passes.map(\.id) {
+        for id in batches.map(\.id) {
             let status = Self.status(of: id, survey)
             progress.pending += status.pending
             progress.running += status.running
             progress.outbox += UInt64(survey.owed[id] ?? 0)
-        }
-        for id in wanted {
-            let status = Self.status(of: id, survey)
-            progress.pending += status.pending
-            progress.running += status.running
+            guard wanted.contains(id) else { continue }
             progress.done += status.done
             progress.failed += status.failed
             progress.cancelled += status.cancelled
-            progress.outbox += UInt64(survey.owed[id] ?? 0)
             progress.unsunk += UInt64(survey.undelivered[id] ?? 0)
             if status.hasPoorPages { progress.poorPages += status.poorPages }
             if progress.sinkTrouble.isEmpty { progress.sinkTrouble = survey.sinkProblems[id] ?? "" }

@@ -31,7 +31,7 @@ extension ClusterQuestions {
     /// The node that a command names; nil when it is this one, or none is named.
     func otherNode(_ text: String?) async throws -> RemoteNode? {
         guard let text else { return nil }
-        let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let members = await cluster.members()
         let own = NamedNode(name: facts.name, id: facts.id.description)
         let known = members.isEmpty ? [own] : members.map { NamedNode($0) }
         let wanted = try NamedNode.find(text, among: known)
@@ -83,20 +83,13 @@ extension ClusterQuestions {
 
     /// Of a survey: those that answer for shards, this node (nil) first, the others by name.
     func chosenNodes(_ survey: ClusterSurvey) -> [(node: RemoteNode?, shards: ShardSet)] {
-        var own: [(RemoteNode?, ShardSet)] = []
-        var others: [(RemoteNode, ShardSet)] = []
-        for (id, shards) in survey.choice.byNode {
-            if id == facts.id {
-                own.append((nil, shards))
-            } else if let member = survey.members.first(where: { $0.identity.id == id }),
-                let clients = cluster.value?.clients
-            {
-                others.append((RemoteNode(member: member, clients: clients), shards))
-            }
-        }
+        let own: [(RemoteNode?, ShardSet)] = survey.choice.byNode[facts.id].map { [(nil, $0)] } ?? []
+        guard let clients = cluster.value?.clients else { return own }
+        let others: [MemberView] = survey.members.filter { $0.identity.id != facts.id }
         return own
-            + others.sorted { ($0.0.name, $0.0.member.identity.id) < ($1.0.name, $1.0.member.identity.id) }
-            .map { ($0.0, $0.1) }
+            + others.sorted { ($0.facts.name, $0.identity.id) < ($1.facts.name, $1.identity.id) }.compactMap { member in
+                survey.choice.byNode[member.identity.id].map { (RemoteNode(member: member, clients: clients), $0) }
+            }
     }
 
     /// The records of some jobs as the primaries have them, and the shards whose primary did not answer.
@@ -158,9 +151,8 @@ extension ClusterQuestions {
 
     /// The error that a partial answer ends with.
     package func incomplete(_ survey: ClusterSurvey, _ what: String) -> OperationError {
-        OperationError(
-            "\(survey.unavailableShards): \(what)", hint: "try again when `node status` shows the work as complete",
-            kind: .incomplete, code: "incomplete")
+        OperationError.incomplete(
+            "\(survey.unavailableShards): \(what)", hint: "try again when `node status` shows the work as complete")
     }
 
     /// The keys that a source has, or would have, in some batches: of each that of the job that was submitted, then those of

@@ -75,9 +75,8 @@ extension ClusterSurvey {
         let report = CompletenessReport(status)
         guard var problem = report.problem else { return }
         if status.value == .unknown(.shardsUnavailable) { problem = unavailableShards }
-        throw OperationError(
-            "\(problem): \(consequence)", hint: report.remedy(batch: batch.map(label)), kind: .incomplete,
-            code: "incomplete")
+        throw OperationError.incomplete(
+            "\(problem): \(consequence)", hint: report.remedy(batch: batch.map(label)))
     }
 
     /// Whether another live batch has the same name.

@@ -12,6 +12,7 @@ import Membership
 import NodeCluster
 import NodeEngine
 import NodeSupport
+import SystemSupport
 import Transport
 import Wire
 
@@ -209,7 +210,7 @@ extension ClusterQuestions {
     package func count() async throws -> (survey: ClusterSurvey, reports: [NodeID: Ocr_V1_ReportResponse]) {
         guard let placement = loop.snapshot?.placement else { throw OperationError.starting }
         let guess = ShardChoice(guessing: placement)
-        let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let members = await cluster.members()
         let present = members.filter { $0.status.isPresent && !$0.isSelf }
         var asked = try await reports(of: present, guess, withShortTimeoutFor: unresponsive(among: members))
         for member in members where member.facts.isPassedOver {

@@ -1,5 +1,6 @@
 // Merges the sorted streams of several nodes into one, every job once.
 
+import Algorithms
 import ClusterModel
 import NodeSupport
 import SystemSupport
@@ -31,12 +32,8 @@ struct ExportMerge {
     mutating func advance(_ stream: ExportStream) async throws {
         guard let row = try await stream.rows.next() else { return }
         let sortKey = ExportSortKey(row, order)
-        var (low, high) = (0, heads.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if sortKey < heads[middle].sortKey { low = middle + 1 } else { high = middle }
-        }
-        heads.insert(Head(sortKey: sortKey, row: row, stream: stream), at: low)
+        let index: Int = heads.partitioningIndex { $0.sortKey <= sortKey }
+        heads.insert(Head(sortKey: sortKey, row: row, stream: stream), at: index)
     }
 
     /// The next row and the stream that it came from; nil at the end.

@@ -90,8 +90,7 @@ extension BatchSinks {
             readable.map { job in
                 var job = job
                 job.batch = pass.id
-                return Submission(
-                    key: JobKeys.key(batch: pass.id, source: job.source, pages: job.pages), specification: job)
+                return Submission(job)
             })
     }
 }

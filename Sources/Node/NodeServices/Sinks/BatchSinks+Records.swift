@@ -78,9 +78,7 @@ extension BatchSinks {
 
     /// Admits the inputs that the sink knows as rejected by one submission, so that a new run of it can withdraw them.
     func restoreRejections(labelled label: String, in id: BatchID) async throws {
-        guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }), let sink = batch.sink else {
-            return
-        }
+        guard let batch = try await own.batch(id), let sink = batch.sink else { return }
         let index = try await indexes.contents(of: try Sink.storage(sink, stores).child(id.name), isFresh: false)
             .index
         let sources = try await indexes.queue.run { try index.rejectedSources(limit: Self.rejectionLimit) }
@@ -183,9 +181,8 @@ extension BatchSinks {
     ///
     /// - Parameter outcomes: empty for all.
     func records(of batch: Batch, outcomes: [Outcome], _ body: ([Record]) async throws -> Void) async throws {
-        var request = Ocr_V1_PeerExportRequest()
-        (request.batch, request.generation, request.records) = (batch.id.name, batch.id.generation, true)
-        request.outcomes = outcomes.map(\.name)
+        var request = Ocr_V1_PeerExportRequest(batch.id)
+        (request.outcomes, request.records) = (outcomes.map(\.name), true)
         var records: [Record] = []
         try await questions.merged(request, questions.chosenNodes(try await questions.survey())) { row in
             records.append(try BackupCodec.record(row.record))

@@ -84,10 +84,9 @@ extension BatchSinks {
             throw OperationError("the sink cannot be read: \(error.message)", hint: error.hint, kind: .unavailable)
         }
         if let lost = results.firstIndex(where: { !$0.isWhole }) {
-            throw OperationError(
+            throw OperationError.incomplete(
                 "\(sink) has lost the text of \(jobs[lost].source.text)",
-                hint: "restore its segment, or submit again; delete a damaged segment first", kind: .incomplete,
-                code: "incomplete")
+                hint: "restore its segment, or submit again; delete a damaged segment first")
         }
         return results
     }

@@ -130,9 +130,9 @@ package struct BatchSinks: ClusterUser {
     /// The same for work that has gone ahead although the sink may be down. Throws with exit status 2.
     func reopenAfterChange(_ id: BatchID) async throws {
         do { try await reopenSink(of: id) } catch {
-            throw OperationError(
+            throw OperationError.incomplete(
                 "the jobs were queued, but the sink of batch \(id) may still be marked as complete: \(error)",
-                hint: "fix the sink, and run `node wait` before you use it", kind: .incomplete, code: "incomplete")
+                hint: "fix the sink, and run `node wait` before you use it")
         }
     }
 
@@ -144,10 +144,9 @@ package struct BatchSinks: ClusterUser {
             do {
                 try await SinkShell.run(self, batch.id, in: sink) { $0.catchUp(isForCommand: isForCommand) }
             } catch {
-                throw OperationError(
+                throw OperationError.incomplete(
                     "the jobs in the sink of batch \(batch.id) are unknown: \(error)",
-                    hint: "fix the sink and repeat the command, or name another batch with --batch", kind: .incomplete,
-                    code: "incomplete")
+                    hint: "fix the sink and repeat the command, or name another batch with --batch")
             }
         }
     }

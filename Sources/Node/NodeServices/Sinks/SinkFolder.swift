@@ -38,8 +38,7 @@ struct SinkFolder: SinkStorage {
     }
 
     func children(limit: Int) async throws(SinkError) -> [String] {
-        let path = path
-        return try await queue.run { () throws(SinkError) in
+        try await queue.run { () throws(SinkError) in
             // A folder that this user may not enter, such as lost+found, is none of the sink's.
             let labelled: [String] = try Self.entries(of: path).filter {
                 access("\(path)/\($0)/\(SinkLabel.name)", F_OK) == 0 || ![ENOENT, ENOTDIR, EACCES].contains(errno)
@@ -55,7 +54,6 @@ struct SinkFolder: SinkStorage {
     }
 
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws {
-        let path = path
         let objects: [SinkObject] = try await queue.run { () throws(SinkError) in
             // As in a bucket, the folder of a batch that has not begun counts as empty.
             let isUnused = access(path, F_OK) != 0 && errno == ENOENT
@@ -157,11 +155,10 @@ struct SinkFolder: SinkStorage {
     }
 
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) -> SinkObject {
-        let folder = path
-        return try await queue.run { () throws(SinkError) in
-            try Self.requireLabel(in: folder)
-            try Self.write(folder, name, bytes)
-            return try Self.written(Array(name.utf8), in: folder)
+        try await queue.run { () throws(SinkError) in
+            try Self.requireLabel(in: path)
+            try Self.write(path, name, bytes)
+            return try Self.written(Array(name.utf8), in: path)
         }
     }
 
@@ -244,7 +241,6 @@ struct SinkFolder: SinkStorage {
     }
 
     func begin(_ label: [UInt8], name: String) async throws(SinkError) {
-        let path = path
         try await queue.run { () throws(SinkError) in
             let parent = Self.parent(of: path)
             try Self.requireParent(of: path)

@@ -194,14 +194,10 @@ package actor SinkIndexes {
         }
         let trusted: [SinkJobFiles.File] = files.filter { $0.hasProvenSize && !$0.isSuspect }
         var rest: [SinkJobFiles.File] = files.filter { $0.isSegment && (!$0.hasProvenSize || $0.isSuspect) }
-        try await withThrowingTaskGroup(of: SinkJobFiles.File?.self) { group in
-            // Segments first, so that the journal entries which they supersede are never stored.
-            for (number, file) in (trusted + files.filter { !$0.isSegment }).enumerated() {
-                if number >= Self.fetchCount, let failed = try await group.next() ?? nil { rest.append(failed) }
-                group.addTask { try await self.addSummary(of: file, in: storage, to: index) ? nil : file }
-            }
-            for try await case let failed? in group { rest.append(failed) }
-        }
+        // Segments first, so that the journal entries which they supersede are never stored.
+        rest += try await (trusted + files.filter { !$0.isSegment }).concurrentMap(limit: Self.fetchCount) { file in
+            try await self.addSummary(of: file, in: storage, to: index) ? nil : file
+        }.compactMap(\.self)
         var damaged: [String] = []
         // One at a time: each is in memory as a whole.
         for file in rest {

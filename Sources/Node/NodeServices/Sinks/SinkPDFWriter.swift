@@ -147,7 +147,7 @@ package struct SinkPDFWriter: Sendable {
     }
 
     private static func layerName(_ file: JobSpecification, _ pages: PageRange) -> String {
-        "\(JobKeys.key(batch: file.batch, source: file.source, pages: .all))-\(pages.firstPage)"
+        "\(file.fileKey)-\(pages.firstPage)"
     }
 
     /// The results of a file's done parts.
@@ -170,7 +170,7 @@ package struct SinkPDFWriter: Sendable {
                 (result, isStored) = (try? ResultCodec.decode(body), true)
             }
             if result.map({ ResultCodec.digest(of: $0).hex }) != part.resultDigest {
-                let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: job.pages)
+                let key: JobKey = job.key
                 guard let now = try await sinks.questions.answered([key], withResult: true).first, now.hasResult else {
                     return .notDue
                 }
@@ -195,7 +195,7 @@ package struct SinkPDFWriter: Sendable {
     private func write(_ layers: [Layer], results: String, of job: JobSpecification, to storage: any SinkStorage)
         async throws -> SinkReceipt
     {
-        let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: .all)
+        let key: JobKey = job.fileKey
         let rows: [ExportRecord] = layers.map { pages, result in
             ExportRecord(
                 job: key.description, source: job.source, batch: job.batch.name, page: pages.firstPage, outcome: .done,

@@ -22,6 +22,17 @@ struct SinkPrefix: SinkStorage {
         return location.with(key: location.key + slash + Array(name.utf8))
     }
 
+    private static let pageKeyCount: Int = 1_000
+
+    private func page(_ prefix: S3Location, token: String? = nil, after: [UInt8]?, limit: Int = pageKeyCount)
+        async throws(SinkError)
+        -> ListedPage
+    {
+        do { return try await s3.page(prefix, token: token, startAfter: after, limit: limit) } catch {
+            throw SinkError(error.text)
+        }
+    }
+
     func child(_ name: String) throws(SinkError) -> any SinkStorage {
         let objectLocation = objectLocation(name)
         guard objectLocation.key.count <= S3Location.keyByteCount / 2 else {
@@ -36,12 +47,7 @@ struct SinkPrefix: SinkStorage {
         var after: [UInt8]?
         // One question for each: behind all keys of the one before.
         while names.count < limit {
-            let found: ListedPage
-            do throws(StoreError) {
-                found = try await s3.page(base, startAfter: after, limit: 1)
-            } catch {
-                throw SinkError(error.text)
-            }
+            let found: ListedPage = try await page(base, after: after, limit: 1)
             guard let key = found.objects.first?.key.dropFirst(base.key.count) else { break }
             let name = key.prefix { $0 != UInt8(ascii: "/") }
             // "0" follows "/", so a key that continues with it sorts after everything under the child prefix.
@@ -52,11 +58,7 @@ struct SinkPrefix: SinkStorage {
     }
 
     func hasEntries() async throws(SinkError) -> Bool {
-        do throws(StoreError) {
-            return try await !s3.page(objectLocation(""), startAfter: objectLocation("").key, limit: 1).objects.isEmpty
-        } catch {
-            throw SinkError(error.text)
-        }
+        try await !page(objectLocation(""), after: objectLocation("").key, limit: 1).objects.isEmpty
     }
 
     func objects(_ body: ([SinkObject]) async throws -> Void) async throws { try await list("", body) }
@@ -71,12 +73,7 @@ struct SinkPrefix: SinkStorage {
         var token: String?
         var after: [UInt8]?
         while true {
-            let page: ListedPage
-            do throws(StoreError) {
-                page = try await s3.page(objectLocation(folder), token: token, startAfter: after)
-            } catch {
-                throw SinkError(error.text)
-            }
+            let page: ListedPage = try await page(objectLocation(folder), token: token, after: after)
             let names = page.objects.map { $0.key.dropFirst(base.key.count) }
             try await body(
                 zip(names, page.objects).filter { !folder.isEmpty || !$0.0.contains(UInt8(ascii: "/")) }.map {

@@ -147,7 +147,7 @@ struct SinkShell: ClusterUser {
     }
 
     private func batch() async throws -> Batch {
-        guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }) else {
+        guard let batch = try await own.batch(id) else {
             throw OperationError("batch \(id.name) was removed", code: "batch-removed")
         }
         return batch

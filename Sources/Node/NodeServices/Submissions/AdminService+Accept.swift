@@ -52,7 +52,7 @@ extension AdminService {
         if lostResultCount > 0 {
             let finding: Finding = await sinks.check(.accept, of: batch.id, isForPeer: true)
             guard finding.state != .unknown, !finding.isFinal else {
-                throw OperationError(finding.detail, kind: .incomplete, code: "incomplete")
+                throw OperationError.incomplete(finding.detail)
             }
         }
         return response

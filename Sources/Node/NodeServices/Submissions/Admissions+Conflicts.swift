@@ -41,7 +41,7 @@ extension Admissions {
         }
         guard !files.isEmpty else { return [:] }
         let jobs: [SourceReference: KnownJob] = try await knownJobs(of: files.map(\.source), in: batch).jobs
-        let members: [MemberView] = await questions.cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let members: [MemberView] = await own.cluster.members()
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         let sender: String? = header.isFromRemoteCaller ? Sender.stated(header.sender) : Sender.current
         var recipes: [Ocr_V1_SubmitRecipe]?
@@ -142,9 +142,7 @@ extension Admissions {
                 }
                 job.source = RejectedInput.source(for: SourceReference(bytes: job.source.bytes + " (resubmitted)".utf8))
                 job.fingerprint = nil
-                return Submission(
-                    key: JobKeys.key(batch: job.batch, source: job.source, pages: .all), specification: job,
-                    rejection: failure)
+                return Submission(key: job.fileKey, specification: job, rejection: failure)
             }
         }
     }

@@ -2,6 +2,7 @@
 
 import AdminCodec
 import ClusterModel
+import NodeEngine
 import NodeSupport
 import Reports
 import Wire

@@ -59,9 +59,9 @@ extension Admissions {
     /// Opens a sink for work that the cluster will do in any case. A refusal would promise that nothing has changed.
     func openingSink(forRecorded work: String, _ open: () async throws -> Void) async throws {
         do { try await open() } catch let error as OperationError where error.code == "sink" {
-            throw OperationError(
+            throw OperationError.incomplete(
                 "\(error.message); the cluster has recorded the \(work), and runs it when the sink works",
-                hint: "fix the sink and run `node wait`", kind: .incomplete, code: "incomplete")
+                hint: "fix the sink and run `node wait`")
         }
     }
 
@@ -96,31 +96,14 @@ extension Admissions {
 
     /// Runs a listing that this node owns, from its cursor to its end.
     func runListing(_ start: SubmissionRecord, in id: BatchID) async throws {
-        guard var batch = try await own.batches(named: nil).first(where: { $0.id == id }) else { return }
+        guard var batch = try await own.batch(id) else { return }
         guard let recipe = SubmissionCodec.recipe(start.recipe) else {
             var broken = start
             broken.state = .interrupted
             return try await announce(broken, in: id)
         }
         batch.language = recipe.language
-        var header = Ocr_V1_SubmitHeader()
-        (header.priority, header.sources) = (recipe.priority, recipe.sources)
-        let latest = Mutex(start)
-        let advance: @Sendable (Ocr_V1_SubmissionCursor) -> SubmissionRecord = { cursor in
-            latest.withLock { record in
-                record.step += 1
-                record.position = cursor
-                record.count = cursor.totals.newCount + cursor.totals.knownCount + cursor.totals.changedCount
-                return record
-            }
-        }
-        let listing = PrefixListing(
-            recipe, from: start.position,
-            PrefixListing.Dependencies(
-                lister: { StorePrefix(s3: stores.s3, prefix: $0) },
-                submit: { [batch, header] in try await admit($0, to: batch, header, submission: start.id) },
-                skipped: { tasks.report($0, to: SubmissionTasks.Key(batch: id, id: start.id)) },
-                checkpoint: { changes.checkpoint(advance($0), in: id) }, sleep: { try await Task.sleep(for: $0) }))
+        let listing = PrefixListing(recipe, from: start, in: batch, self)
         var cursor = try await listing.run()
         let isListed = cursor.totals.error.isEmpty
         if isListed {
@@ -133,7 +116,7 @@ extension Admissions {
             cursor.mayHaveFailures = cursor.mayHaveFailures || cursor.totals.failedCount > 0
         }
         cursor.lanes = []
-        var record = advance(cursor)
+        var record = await listing.advance(to: cursor)
         if isListed { record.finish() } else { record.state = .interrupted }
         try await announce(record, in: id)
     }

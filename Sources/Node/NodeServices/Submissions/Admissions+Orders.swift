@@ -36,9 +36,9 @@ extension Admissions {
         var record: SubmissionRecord = changes.nextRun(id, after: stored[id], kind: .listing)
         (record.command, record.cursor) = (command, order.bytes)
         guard covers.isEmpty || record.cursor.count <= SubmissionRecord.cursorByteCount else {
-            throw OperationError(
+            throw OperationError.incomplete(
                 "batch \(batch.name) has too many submissions in progress to record this command for them",
-                hint: "repeat it when they have ended", kind: .incomplete, code: "incomplete")
+                hint: "repeat it when they have ended")
         }
         return (record, order, stored[id])
     }
@@ -156,9 +156,9 @@ extension Admissions {
         }
     }
 
-    private static let unansweredOrder = OperationError(
+    private static let unansweredOrder = OperationError.incomplete(
         "some shards did not respond, so a cancel, relabel or redo could not be applied to new jobs",
-        hint: "repeat both commands", kind: .incomplete, code: "incomplete")
+        hint: "repeat both commands")
 
     private func apply(_ orders: [JobOrder], to entries: [Submission], in batch: Batch, resumed: Set<JobKey>)
         async throws -> [Submission]
@@ -190,7 +190,7 @@ extension Admissions {
 
     /// Runs an order that this node owns until the evidence settles it.
     func runOrder(_ given: SubmissionRecord, in id: BatchID) async throws {
-        guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }) else { return }
+        guard let batch = try await own.batch(id) else { return }
         let start: SubmissionRecord = try await afterScans(given, in: id)
         var record: SubmissionRecord = start
         (record.state, record.kind) = (.interrupted, .client)

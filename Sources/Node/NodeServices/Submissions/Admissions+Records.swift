@@ -21,9 +21,7 @@ extension Admissions {
     ) {
         // An unfinished run may have rejected inputs after its last checkpoint.
         if let earlier { return (earlier.isUnfinished, earlier.isUnfinished || earlier.position.mayHaveFailures) }
-        guard let sink = try await own.batches(named: nil).first(where: { $0.id == id })?.sink else {
-            return (false, false)
-        }
+        guard let sink = try await own.batch(id)?.sink else { return (false, false) }
         let proof = try await sinks.using(sink) { try await $0.child(id.name).proof() }
         let name = String(submission, radix: 16)
         return (

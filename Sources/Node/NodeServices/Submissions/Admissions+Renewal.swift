@@ -23,8 +23,7 @@ extension Admissions {
             let parts: [Submission] = try await questions.file(ofJob: submission.key).jobs.dropFirst().map { detail in
                 var part = JobSpecification(detail, batch: file.batch)
                 part.signedURL = file.signedURL
-                return Submission(
-                    key: JobKeys.key(batch: part.batch, source: part.source, pages: part.pages), specification: part)
+                return Submission(part)
             }
             _ = try await changes.admission(of: parts)
         }

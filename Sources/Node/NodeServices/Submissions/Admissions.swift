@@ -134,8 +134,7 @@ package struct Admissions: ClusterUser {
             {
                 job.companion = companion.stored
             }
-            submissions.append(
-                Submission(key: JobKeys.key(batch: batch.id, source: source, pages: .all), specification: job))
+            submissions.append(Submission(job))
         }
         if !header.dryRun { try await renewParts(of: submissions) }
         if !header.dryRun, batch.sink != nil { try await sinks.openSink(of: batch.id) }
@@ -256,7 +255,7 @@ struct SubmissionAnswer: Sendable {
     func settled() async throws -> (progress: Ocr_V1_SubmitProgress, rejectedKeys: [JobKey]) {
         var (progress, rejectedKeys) = (told, rejectedKeys)
         if let reply {
-            let admission: Admission = try await Self.admission(reply)
+            let admission: Admission = try await ClusterChanges.admission(reply)
             progress.note(admission)
             try await applyLateOrders?()
             if admission.otherOrigin > 0, let second = try await resubmitClashes?() {
@@ -269,17 +268,12 @@ struct SubmissionAnswer: Sendable {
                 rejectedKeys += keys
             }
         }
-        if let rejectionReply { progress.unanswered += UInt64(try await Self.admission(rejectionReply).unanswered) }
+        if let rejectionReply {
+            progress.unanswered += UInt64(try await ClusterChanges.admission(rejectionReply).unanswered)
+        }
         return (progress, rejectedKeys)
     }
 
-    private static func admission(_ reply: StepLoop.Reply) async throws -> Admission {
-        guard case .submitted(let admission) = try await ClusterChanges.answer(of: reply) else {
-            throw OperationError("the node did not confirm the submission", code: "internal")
-        }
-        if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
-        return admission
-    }
 }
 
 extension Ocr_V1_SubmitEntry {

@@ -44,6 +44,13 @@ extension Admissions {
         return isRead ? nil : complaint
     }
 
+    /// Refuses a language whose models no node has.
+    func require(language: String, models: Profile.ModelSet) async throws {
+        if let complaint = try await complaint(about: language, models: models) {
+            throw OperationError.missingLanguage(complaint)
+        }
+    }
+
     /// Refuses a profile that needs a model which this node lacks. For the line model, another node will do.
     func requireModels(for profile: Profile) async throws {
         var wanted: Profile = profile

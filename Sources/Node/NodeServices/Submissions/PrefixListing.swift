@@ -5,6 +5,7 @@
 
 import AdminCodec
 import ClusterModel
+import Coordination
 import FoundationEssentials
 import ObjectStorage
 import Submission
@@ -13,43 +14,34 @@ import Wire
 
 /// Lists prefixes and submits their images.
 actor PrefixListing {
-    /// What a `PrefixListing` needs from its node to list objects, submit them and save checkpoints.
-    struct Dependencies: Sendable {
-        let lister: @Sendable (S3Location) -> any PrefixLister
-        /// Admits at most `Limits.submissionChunkCount` entries.
-        let submit: @Sendable ([Ocr_V1_SubmitEntry]) async throws -> Ocr_V1_SubmitProgress
-        /// Takes the objects that did not become pending jobs, for a client that follows.
-        let skipped: @Sendable ([Ocr_V1_SubmitRejection]) -> Void
-        /// Stores the cursor; does not wait.
-        let checkpoint: @Sendable (Ocr_V1_SubmissionCursor) -> Void
-        let sleep: @Sendable (Duration) async throws -> Void
-        var checkpointInterval: Duration = .seconds(2)
-    }
 
     /// Prefixes that are listed at the same time. Their last keys must fit into `SubmissionRecord.cursorByteCount`.
     static let laneCount: Int = 3
     private static let retryPause: Duration = .seconds(5)
+    private static let checkpointInterval: Duration = .seconds(2)
 
     private let prefixes: [SourceReference]
     private let ruleTexts: [[UInt8]]
     private let filter: SourceFilter
-    private let dependencies: Dependencies
+    private let admissions: Admissions
+    private let batch: Batch
+    private let header: Ocr_V1_SubmitHeader
+    private var record: SubmissionRecord
     private var cursor: Ocr_V1_SubmissionCursor
     private var errors: [Int: String] = [:]
     private var lastCheckpoint: ContinuousClock.Instant = .now
     /// The inputs that were recorded as failures in this pass.
     private(set) var rejected: [SourceReference] = []
 
-    init(_ recipe: Ocr_V1_SubmitRecipe, from cursor: Ocr_V1_SubmissionCursor, _ dependencies: Dependencies) {
+    init(_ recipe: Ocr_V1_SubmitRecipe, from record: SubmissionRecord, in batch: Batch, _ admissions: Admissions) {
         prefixes = recipe.named
         ruleTexts = recipe.languageRules.map { Array($0) }
         filter = recipe.filter
-        self.dependencies = dependencies
-        var cursor = cursor
+        (self.admissions, self.batch, self.record) = (admissions, batch, record)
+        header = .with { ($0.priority, $0.sources) = (recipe.priority, recipe.sources) }
+        var cursor: Ocr_V1_SubmissionCursor = record.position
         if cursor.lanes.count != Self.laneCount {
-            cursor.lanes = (0..<Self.laneCount).map { lane in
-                return Ocr_V1_ListingLane.with { $0.prefix = UInt32(lane) }
-            }
+            cursor.lanes = (0..<Self.laneCount).map { lane in .with { $0.prefix = UInt32(lane) } }
         }
         self.cursor = cursor
     }
@@ -81,7 +73,7 @@ actor PrefixListing {
                 if let error = error as? StoreError, error.kind != .unavailable { throw error }
                 errors[lane] = Self.text(error)
                 checkpoint(isUrgent: true)
-                try await dependencies.sleep(Self.retryPause)
+                try await Task.sleep(for: Self.retryPause)
             }
         }
     }
@@ -93,7 +85,7 @@ actor PrefixListing {
         guard let location = S3Location(prefix) else {
             throw StoreError(.unusable, "\(prefix.text) is not an s3://bucket/prefix")
         }
-        let lister = dependencies.lister(location)
+        let lister = StorePrefix(s3: admissions.stores.s3, prefix: location)
         var current: ListedPage? = try await lister.page(
             token: nil, startAfter: start.hasLastKey ? Array(start.lastKey) : nil)
         var finder = ListedCompanions(lister: lister, isResumed: start.hasLastKey)
@@ -146,14 +138,14 @@ actor PrefixListing {
         cursor.totals.skippedCount += UInt64(skipped.count)
         cursor.totals.failedCount += UInt64(failed.count)
         rejected += failed.prefix(max(0, Limits.operationJobCount - rejected.count))
-        dependencies.skipped(skipped)
+        admissions.tasks.report(skipped, to: SubmissionTasks.Key(batch: batch.id, id: record.id))
     }
 
     /// Repeats a chunk until every primary has answered. Returns the entries that the node rejected.
     private func submit(_ entries: [Ocr_V1_SubmitEntry]) async throws -> [Ocr_V1_SubmitRejection] {
         var added: UInt64 = 0
         while true {
-            let progress = try await dependencies.submit(entries)
+            let progress = try await admissions.admit(entries, to: batch, header, submission: record.id)
             cursor.totals.newCount += progress.newCount
             cursor.totals.changedCount += progress.changedCount
             guard progress.unanswered == 0 else {
@@ -178,9 +170,17 @@ actor PrefixListing {
         let error = errors.min { $0.key < $1.key }?.value ?? ""
         let isNew = isUrgent && error != cursor.totals.error
         cursor.totals.error = error
-        guard isNew || ContinuousClock.now - lastCheckpoint >= dependencies.checkpointInterval else { return }
+        guard isNew || ContinuousClock.now - lastCheckpoint >= Self.checkpointInterval else { return }
         lastCheckpoint = .now
-        dependencies.checkpoint(cursor)
+        admissions.changes.checkpoint(advance(to: cursor), in: batch.id)
+    }
+
+    /// The next step of the listing's record.
+    func advance(to cursor: Ocr_V1_SubmissionCursor) -> SubmissionRecord {
+        record.step += 1
+        record.position = cursor
+        record.count = cursor.totals.newCount + cursor.totals.knownCount + cursor.totals.changedCount
+        return record
     }
 }
 

@@ -52,9 +52,7 @@ struct RepairRun: Sendable {
 
     /// Returns whether jobs are still missing.
     mutating func run() async throws -> Bool {
-        guard let batch = try await admissions.own.batches(named: nil).first(where: { [id] in $0.id == id }) else {
-            return false
-        }
+        guard let batch = try await admissions.own.batch(id) else { return false }
         let waivers = try await currentLoss()
         let isSameLoss = cursor.tried.isEmpty || cursor.loss == BatchRepair.digest(ofLoss: waivers)
         let inventory = try await admissions.changes.inventory(of: id)
@@ -204,10 +202,8 @@ struct RepairRun: Sendable {
             for entries in candidates.map(\.entry).chunked(by: Limits.submissionChunkCount) {
                 repeat {
                     try Task.checkCancellation()
-                } while try await admissions.admit(
-                    entries, to: batch, header, submission: BatchRepair.id
-                )
-                .unanswered > 0
+                } while try await admissions.admit(entries, to: batch, header, submission: BatchRepair.id).unanswered
+                    > 0
                 count(entries.count)
             }
         } catch {
@@ -230,9 +226,7 @@ struct RepairRun: Sendable {
                 throw OperationError(
                     "\(HumanText.count(survey.choice.unknown.count, "shard")) did not answer", code: "incomplete")
             }
-            var request = Ocr_V1_PeerExportRequest()
-            request.batch = id.name
-            request.generation = id.generation
+            var request = Ocr_V1_PeerExportRequest(id)
             request.outcomes = [Outcome.done.name]
             request.splitFiles = true
             // Parts that the sink has must not run again.
@@ -260,9 +254,7 @@ struct RepairRun: Sendable {
         return PageSplit.furtherParts(pageCount: Int(row.filePages)).map { pages in
             var part = first
             part.pages = pages
-            return Submission(
-                key: JobKeys.key(batch: part.batch, source: part.source, pages: pages), specification: part,
-                fileEpoch: row.epoch)
+            return Submission(key: part.key, specification: part, fileEpoch: row.epoch)
         }
     }
 

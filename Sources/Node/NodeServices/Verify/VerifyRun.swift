@@ -112,11 +112,7 @@ struct VerifyRun: Sendable {
 
     private func fetches(_ survey: ClusterSurvey) -> [SampleFeed.Fetch] {
         questions.chosenNodes(survey).map { node, shards in
-            var part = Ocr_V1_PeerSampleRequest()
-            if let batch {
-                part.batch = batch.name
-                part.generation = batch.generation
-            }
+            var part = Ocr_V1_PeerSampleRequest(batch)
             part.shards = shards.words
             part.limit = UInt32(Limits.sampledJobCount)
             return { [part] after in

@@ -14,6 +14,7 @@ import FoundationEssentials
 import ObjectStorage
 import Submission
 import Synchronization
+import SystemSupport
 import Wire
 
 /// A prefix of a store, as a watch sees it.
@@ -258,11 +259,9 @@ final class PrefixRunner: WatchRunner {
 
     private func hand(over block: [KnownBlocks.Entry], _ blocks: inout KnownBlocks, _ scan: inout ScanResult) async {
         var isSafe = true
-        var rest = block[...]
         state.withLock { $0.isScanBusy = true }
-        while !rest.isEmpty {
-            let outcome = await submitted(Array(rest.prefix(Limits.submissionChunkCount)))
-            rest = rest.dropFirst(Limits.submissionChunkCount)
+        for chunk in block.chunked(by: Limits.submissionChunkCount) {
+            let outcome = await submitted(chunk)
             if outcome.new + outcome.changed > 0 { scan.foundNew = true }
             if !outcome.isSafe { isSafe = false }
         }
@@ -371,42 +370,28 @@ final class PrefixRunner: WatchRunner {
             done.append(message)
             keys.formUnion(own.map(\.key).filter { entry(ListedObject(key: $0, fingerprint: anyVersion)) != nil })
         }
-        var rest = keys.sorted { $0.lexicographicallyPrecedes($1) }[...]
         state.withLock { [count = keys.count] in $0.metrics.unsettled = count }
         defer { state.withLock { $0.metrics.unsettled = 0 } }
-        while !rest.isEmpty {
+        for chunk in keys.sorted(by: { $0.lexicographicallyPrecedes($1) }).chunked(by: Self.questionCount) {
             let entries: [KnownBlocks.Entry]
             do throws(StoreError) {
-                entries = try await objects(rest.prefix(Self.questionCount)).compactMap { entry($0) }
+                entries = try await objects(chunk).compactMap { entry($0) }
             } catch {
                 state.withLock { $0.add(WatchSubmission(error: error.text)) }
                 throw error
             }
-            rest = rest.dropFirst(Self.questionCount)
             if !entries.isEmpty, !(await submitted(entries)).isSafe { return [] }
         }
         return done
     }
 
     /// Those of the keys that are there, in their order.
-    private func objects(_ keys: ArraySlice<[UInt8]>) async throws(StoreError) -> [ListedObject] {
-        let lister = lister
-        let answers = await withTaskGroup(of: (Int, Result<ListedObject?, StoreError>).self) { group in
-            for (index, key) in zip(keys.indices, keys) {
-                group.addTask {
-                    do throws(StoreError) {
-                        return (index, .success(try await lister.object(key)))
-                    } catch {
-                        return (index, .failure(error))
-                    }
-                }
-            }
-            return await group.reduce(into: []) { $0.append($1) }
+    private func objects(_ keys: [[UInt8]]) async throws(StoreError) -> [ListedObject] {
+        do {
+            return try await keys.concurrentMap(limit: .max) { [lister] in try await lister.object($0) }.compactMap(
+                \.self)
+        } catch {
+            throw error as? StoreError ?? StoreError(.cancelled, "given up")
         }
-        var objects: [ListedObject] = []
-        for (_, answer) in answers.sorted(by: { $0.0 < $1.0 }) {
-            if let object = try answer.get() { objects.append(object) }
-        }
-        return objects
     }
 }

@@ -2,7 +2,9 @@
 
 import AdminCodec
 import ClusterModel
+import Coordination
 import FoundationEssentials
+import NodeEngine
 import Submission
 import Synchronization
 import SystemSupport
@@ -110,32 +112,20 @@ struct WatchSubmission: Sendable {
 final class FolderRunner: WatchRunner, FolderWatchTarget {
     private let watch: Watch
     private let rules: LanguageRules
-    private let submit: @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission
-    private let recordedFolder: @Sendable () -> FolderIdentity?
-    private let onFolder: @Sendable (FolderIdentity) -> Void
+    private let recorder: WatchRecorder
     /// Nanoseconds since 1970.
     private let started: Int64 = Int64(Date().timeIntervalSince1970 * 1e9)
     private let state = Mutex(WatchMetrics())
     private let folder = Mutex<FolderWatch?>(nil)
     private let finder = Mutex(CompanionFinder())
 
-    /// - Parameters:
-    ///   - mountPoints: as of `FolderWatch`.
-    ///   - submit: submits at most `Limits.submissionChunkCount` entries.
-    ///   - recordedFolder: the folder that the catalogue has for the watch now.
-    ///   - onFolder: told of the folder after each scan, from the watch's thread.
-    init(
-        _ watch: Watch, mountPoints: @escaping @Sendable () -> Set<[UInt8]>?,
-        submit: @escaping @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission,
-        recordedFolder: @escaping @Sendable () -> FolderIdentity?,
-        onFolder: @escaping @Sendable (FolderIdentity) -> Void
-    ) throws(SubmissionError) {
+    init(_ watch: Watch, _ recorder: WatchRecorder) throws(SubmissionError) {
         self.watch = watch
         rules = try LanguageRules(watch.languageRules)
-        self.submit = submit
-        (self.recordedFolder, self.onFolder) = (recordedFolder, onFolder)
+        self.recorder = recorder
         let watching = try FolderWatch(
-            root: watch.source.bytes, intervalSeconds: watch.intervalSeconds, mountPoints: mountPoints, target: self)
+            root: watch.source.bytes, intervalSeconds: watch.intervalSeconds, mountPoints: { recorder.mountPoints() },
+            target: self)
         folder.withLock { $0 = watching }
         OSThread.start("watch") { [self] in withExtendedLifetime(self) { watching.run() } }
     }
@@ -153,9 +143,12 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
 
     // MARK: On the watch's thread
 
+    /// The watch as the catalogue has it now.
+    private var recorded: Watch? { recorder.loop.snapshot?.watches.first { $0.id == watch.id } }
+
     /// A folder that was made again is younger than the watch. The mount point under a share that has dropped is older.
     func accepts(_ folder: FolderIdentity) -> Bool {
-        guard recordedFolder()?.matches(folder) == false, folder.madeNanoseconds != 0 else { return true }
+        guard recorded?.folder?.matches(folder) == false, folder.madeNanoseconds != 0 else { return true }
         let hasScanned: Bool = state.withLock { $0.scanCount > 0 }
         return folder.madeNanoseconds >= (hasScanned ? started : watch.createdSeconds &* 1_000_000_000)
             || FolderFacts.isOnNetwork(watch.source.bytes)
@@ -174,7 +167,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
             state.isBusy = true
             state.unsettled += files.count
         }
-        let answer = BlockingCall.wait { [submit] in await submit(entries) }
+        let answer = BlockingCall.wait { [recorder] in await recorder.submit(entries) }
         state.withLock { state in
             state.add(answer)
             state.unsettled -= files.count
@@ -194,6 +187,9 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
             state.error = folderState.error.isEmpty ? "" : "\(watch.source.text) \(folderState.error)"
             return hasScanned
         }
-        if hasScanned, let folder = folderState.folder { onFolder(folder) }
+        // The folder was recreated: a node that takes the watch over has to find the new one.
+        if hasScanned, let folder = folderState.folder, let recorded, recorded.folder != folder {
+            recorder.loop.post(.claimWatch(recorded, folder))
+        }
     }
 }

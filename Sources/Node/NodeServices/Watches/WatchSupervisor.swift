@@ -247,19 +247,7 @@ package final class WatchSupervisor: Sendable {
     }
 
     private func makeRunner(_ watch: Watch, _ recorder: WatchRecorder) throws(SubmissionError) -> any WatchRunner {
-        guard watch.source.isPath else { return try makePrefixRunner(watch, recorder) }
-        return try FolderRunner(
-            watch, mountPoints: { recorder.mountPoints() },
-            submit: { await recorder.submit($0) },
-            recordedFolder: { [loop] in loop.snapshot?.watches.first { $0.id == watch.id }?.folder },
-            onFolder: { [loop] folder in
-                // The folder was recreated: a node that takes the watch over has to find the new one.
-                let now = loop.snapshot?.watches.first { $0.id == watch.id }
-                if let now, now.folder != folder { loop.post(.claimWatch(now, folder)) }
-            })
-    }
-
-    private func makePrefixRunner(_ watch: Watch, _ recorder: WatchRecorder) throws(SubmissionError) -> PrefixRunner {
+        if watch.source.isPath { return try FolderRunner(watch, recorder) }
         guard let prefix = S3Location(watch.source) else {
             throw SubmissionError("\(watch.source.text) is not an s3://bucket/prefix")
         }

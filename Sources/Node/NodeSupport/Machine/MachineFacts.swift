@@ -66,33 +66,20 @@ package struct MachineFacts: Hashable, Sendable {
 
     // MARK: On disk
 
-    /// "name value", a line each.
-    package var text: String {
-        """
-        instance \(instance)
-        machine \(machine)
-        start \(start)
-        directory \(directory)
-        endpoint \(endpoint)
-        zone \(zone)
+    private static let fields: KeyValuePairs<String, any WritableKeyPath<MachineFacts, String> & Sendable> = [
+        "instance": \.instance, "machine": \.machine, "start": \.start, "directory": \.directory,
+        "endpoint": \.endpoint, "zone": \.zone,
+    ]
 
-        """
-    }
+    /// "name value", a line each.
+    package var text: String { Self.fields.map { "\($0.key) \(self[keyPath: $0.value])\n" }.joined() }
 
     /// Reads what `text` wrote; what cannot be read is not known.
     package init(text: String) {
         for line in text.split(whereSeparator: \.isNewline) {
             let parts = line.split(separator: " ", maxSplits: 1).map(String.init)
-            guard parts.count == 2 else { continue }
-            switch parts[0] {
-            case "instance": instance = parts[1]
-            case "machine": machine = parts[1]
-            case "start": start = parts[1]
-            case "directory": directory = parts[1]
-            case "endpoint": endpoint = parts[1]
-            case "zone": zone = parts[1]
-            default: continue
-            }
+            guard parts.count == 2, let field = Self.fields.first(where: { $0.key == parts[0] }) else { continue }
+            self[keyPath: field.value] = parts[1]
         }
     }
 

@@ -176,17 +176,7 @@ private enum KernelText {
     private static let byteLimit = 1 << 20
 
     static func read(_ path: String) -> String? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        var bytes: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 16 << 10)
-        while bytes.count < byteLimit {
-            let count = Glibc.read(descriptor, &piece, piece.count)
-            guard count > 0 else { break }
-            bytes += piece[..<count]
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        (try? Files.read(path, upTo: byteLimit)).map { String(decoding: $0, as: UTF8.self) }
     }
 
     static func number(_ path: String) -> Int? {
