@@ -5,8 +5,6 @@
 
 import ClusterModel
 import Coordination
-import Dispatch
-import FoundationEssentials
 import Glibc
 import Logging
 import Membership

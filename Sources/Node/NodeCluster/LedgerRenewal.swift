@@ -6,7 +6,6 @@ import ClusterModel
 import Ledger
 import Logging
 import NodeSupport
-import Synchronization
 
 /// Opens a node's ledger, and replaces one that is damaged.
 package enum LedgerRenewal {

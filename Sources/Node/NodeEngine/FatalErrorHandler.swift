@@ -1,7 +1,6 @@
 // Why a node ends that nobody has asked to: its ledger failed or is damaged, or the cluster does not want it.
 
 import ClusterModel
-import Ledger
 import Logging
 import NodeCluster
 import NodeSupport

@@ -1,7 +1,6 @@
 // The models of this machine, and what to tell a user who asks for others.
 
 import ClusterModel
-import NodeSupport
 import OCR
 import WorkerPool
 

@@ -1,7 +1,6 @@
 // Who carries out assignments: the worker pool in a node, something instant in a benchmark.
 
 import ClusterModel
-import NodeSupport
 import WorkerPool
 
 /// Runs assignments on slots and reports each end exactly once, through the closure that it was made with.

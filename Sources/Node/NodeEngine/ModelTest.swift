@@ -4,8 +4,6 @@ import ClusterModel
 import ImageSources
 import NodeSupport
 import OCR
-import Synchronization
-import SystemSupport
 import WorkerPool
 
 /// Recognises the test page in a new worker, which has no model cached.

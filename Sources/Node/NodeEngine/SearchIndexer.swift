@@ -3,7 +3,6 @@
 import ClusterModel
 import NodeSupport
 import ServiceLifecycle
-import Synchronization
 import SystemSupport
 
 /// A thread that takes new results into the index, in small steps.

@@ -5,7 +5,6 @@
 
 import ClusterModel
 import Coordination
-import Logging
 import NodeCluster
 import NodeCore
 import NodeEngine

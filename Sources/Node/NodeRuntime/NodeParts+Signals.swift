@@ -15,9 +15,7 @@ extension NodeParts {
 
     /// The first signal drains the node, as `node drain` does; another one ends it at once.
     func watchSignals(_ options: NodeOptions, _ watchdog: ExitWatchdog, _ logger: Logger) async -> SignalWatch {
-        let (departure, drainControl, executor, sinks) = (
-            ending.departure, drainControl, engine.executor, service.own.sinks
-        )
+        let (departure, executor, sinks) = (ending.departure, engine.executor, service.own.sinks)
         let onSignal: @Sendable (String, Bool) -> Void = { name, isFirst in
             guard isFirst else {
                 logger.notice("\(name) again: stopping at once")

@@ -2,18 +2,14 @@
 // node, questions to the cluster, commands; ports and certificates. Each is given those that are there.
 
 import ClusterModel
-import Coordination
-import ImageSources
 import Ledger
 import Logging
 import NodeCluster
-import NodeCore
 import NodeEngine
 import NodeServices
 import NodeSupport
 import ServiceLifecycle
 import SystemSupport
-import WorkerPool
 
 /// A node that runs, taken apart by `services` and `Node`.
 struct NodeParts: Sendable {

@@ -11,7 +11,6 @@ import NodeEngine
 import NodeSupport
 import Results
 import SwiftProtobuf
-import Synchronization
 import Transport
 import Wire
 

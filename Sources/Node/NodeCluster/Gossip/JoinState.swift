@@ -4,7 +4,6 @@ import ClusterModel
 import Dispatch
 import Membership
 import Synchronization
-import Transport
 
 /// Follows the membership core's tries to join.
 final class JoinState: Sendable {

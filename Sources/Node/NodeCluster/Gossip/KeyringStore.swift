@@ -1,7 +1,6 @@
 // The keys that this node accepts and sends with, in memory and on disk, and everybody who must hear of a change.
 
 import ClusterModel
-import Synchronization
 import SystemSupport
 import Wire
 

@@ -1,7 +1,6 @@
 // How members appear in `node status` (docs/reference/json.md#status).
 
 import ClusterModel
-import FoundationEssentials
 import Membership
 import Wire
 

@@ -2,7 +2,6 @@
 // logged and retried, and nothing else waits for it.
 
 import ClusterModel
-import Dispatch
 import Logging
 import Membership
 import NodeSupport

@@ -8,10 +8,7 @@
 // - The messages of a failed call are not resent.
 
 import ClusterModel
-import Coordination
-import Membership
 import Synchronization
-import Transport
 
 /// Queues coordination messages for each peer and sends them in batches, without blocking the caller.
 package final class PeerSender: Sendable {

@@ -13,7 +13,6 @@ import Dispatch
 import ImageSources
 import NodeSupport
 import Synchronization
-import SystemSupport
 
 /// A job that has the result of a content.
 package struct ContentNote: Hashable, Sendable {

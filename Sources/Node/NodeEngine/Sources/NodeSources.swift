@@ -6,7 +6,6 @@ import Dispatch
 import ImageSources
 import Ledger
 import Logging
-import Membership
 import NodeCluster
 import NodeCore
 import NodeSupport

@@ -2,7 +2,6 @@
 
 import ClusterModel
 import ImageSources
-import NodeSupport
 import WorkerPool
 
 /// Tells the prefetcher, and who finds results of the same image, what is handed to slots. What comes back (`onOutcome` of

@@ -5,7 +5,6 @@ import FoundationEssentials
 import ImageSources
 import SwiftProtobuf
 import SystemSupport
-import Transport
 import Wire
 
 /// Answers `readSource`, `offerSpool` and `writeSpool`. Every call reads and writes on a thread of its own, never on the

@@ -1,7 +1,6 @@
 // Files from and to other nodes, over the connections between them: what `ImageSources` wants, as calls of the peer service.
 
 import ClusterModel
-import Dispatch
 import FoundationEssentials
 import ImageSources
 import NodeCluster

@@ -1,7 +1,6 @@
 // What `node join` and `node keys` ask of a running node.
 
 import ClusterModel
-import FoundationEssentials
 import GRPCCore
 import Membership
 import NodeCluster

@@ -3,16 +3,13 @@
 // Invariant: a sink's journal has a correction before it is acknowledged, so that it outlives the cluster.
 
 import ClusterModel
-import Coordination
 import FoundationEssentials
 import GRPCCore
 import NodeCore
-import NodeEngine
 import NodeSupport
 import PageFormats
 import Results
 import SwiftProtobuf
-import SystemSupport
 import Wire
 
 extension AdminService {

@@ -7,7 +7,6 @@ import Ledger
 import NodeCore
 import NodeEngine
 import NodeSupport
-import Results
 import Submission
 import SystemSupport
 import Wire

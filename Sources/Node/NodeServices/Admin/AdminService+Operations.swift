@@ -4,9 +4,8 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import GRPCCore
-import Ledger
-import NodeEngine
 import NodeCore
+import NodeEngine
 import NodeSupport
 import Wire
 

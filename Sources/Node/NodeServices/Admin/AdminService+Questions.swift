@@ -1,7 +1,6 @@
 // The commands that only ask: each is a question to the cluster, and changes nothing.
 
 import GRPCCore
-import NodeCore
 import NodeSupport
 import Wire
 

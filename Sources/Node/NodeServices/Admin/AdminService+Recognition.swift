@@ -1,10 +1,8 @@
 // Checks of recognition options against what this node has installed.
 
 import ClusterModel
-import FoundationEssentials
 import NodeEngine
 import NodeSupport
-import Wire
 
 extension AdminService {
     /// Refuses a variable that Tesseract does not have: it would fail every job.
@@ -14,7 +12,6 @@ extension AdminService {
             "variables", "Tesseract has no such variable, or it takes another value: \(variable)",
             hint: "tesseract --print-parameters lists them")
     }
-
 }
 
 extension HostNode {

@@ -5,7 +5,6 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import GRPCCore
-import Ledger
 import NodeSupport
 import SwiftProtobuf
 import Wire

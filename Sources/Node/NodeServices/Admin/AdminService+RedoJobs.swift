@@ -2,8 +2,6 @@
 
 import ClusterModel
 import GRPCCore
-import Ledger
-import NodeEngine
 import Wire
 
 extension AdminService {

@@ -5,7 +5,6 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
 import ImageSources
 import Ledger
 import Membership
@@ -16,8 +15,8 @@ import NodeSupport
 import Reports
 import ResultDatabases
 import Results
-import SystemSupport
 import enum Submission.FolderFacts
+import SystemSupport
 import Wire
 
 extension AdminService {

@@ -4,7 +4,6 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import GRPCCore
-import Ledger
 import NodeEngine
 import NodeSupport
 import ObjectStorage

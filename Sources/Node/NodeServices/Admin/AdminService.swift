@@ -3,14 +3,10 @@
 // Questions go to `ClusterQuestions`. Changes go through `ClusterChanges`, `Admissions` and `BatchSinks`.
 
 import ClusterModel
-import Coordination
 import GRPCCore
-import ImageSources
-import Ledger
 import NodeCluster
 import NodeEngine
 import NodeSupport
-import ObjectStorage
 import Wire
 
 /// Serves the commands of this machine.

@@ -10,7 +10,6 @@ import NodeEngine
 import NodeSupport
 import ObjectStorage
 import Results
-import SystemSupport
 import Wire
 
 /// Makes them through this node.

@@ -2,7 +2,6 @@
 
 import Algorithms
 import ClusterModel
-import FoundationEssentials
 import Wire
 
 /// The conditions of a `FileQuery`.

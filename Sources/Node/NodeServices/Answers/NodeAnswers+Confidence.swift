@@ -3,7 +3,6 @@
 import ClusterModel
 import Ledger
 import NodeEngine
-import NodeSupport
 import SystemSupport
 import Wire
 

@@ -1,7 +1,6 @@
 // This node's part of an export: the jobs of the shards that fall to it, in order and with flat memory.
 
 import ClusterModel
-import Coordination
 import FoundationEssentials
 import Ledger
 import SwiftProtobuf

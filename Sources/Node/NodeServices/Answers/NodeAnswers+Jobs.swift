@@ -8,7 +8,6 @@ import NodeEngine
 import NodeSupport
 import Reports
 import SystemSupport
-import Transport
 import Wire
 
 extension NodeAnswers {

@@ -1,10 +1,7 @@
 // This node's part of `node verify`: the next of its jobs in a sample, and recognising one again.
 
 import ClusterModel
-import Coordination
-import FoundationEssentials
 import Ledger
-import Membership
 import SystemSupport
 import Wire
 

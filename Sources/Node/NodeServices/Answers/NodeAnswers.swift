@@ -4,10 +4,7 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
-import ImageSources
 import Ledger
-import Logging
 import NodeCluster
 import NodeEngine
 import NodeSupport

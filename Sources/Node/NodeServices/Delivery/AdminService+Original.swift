@@ -4,7 +4,6 @@ import ClusterModel
 import FoundationEssentials
 import GRPCCore
 import ImageSources
-import NodeEngine
 import SwiftProtobuf
 import SystemSupport
 import Wire

@@ -3,7 +3,6 @@
 import ClusterModel
 import Membership
 import NodeCore
-import NodeEngine
 import NodeSupport
 import enum Submission.FolderFacts
 import SwiftProtobuf

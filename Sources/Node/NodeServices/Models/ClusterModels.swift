@@ -7,7 +7,6 @@ import Membership
 import NodeCore
 import NodeEngine
 import NodeSupport
-import ObjectStorage
 import Synchronization
 import SystemSupport
 import Wire

@@ -1,7 +1,6 @@
 // The adapted models in a batch's location (docs/reference/formats.md#sink-layout).
 
 import ClusterModel
-import Results
 import Wire
 
 extension SinkStorage {

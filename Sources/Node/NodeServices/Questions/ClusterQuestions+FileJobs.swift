@@ -1,9 +1,6 @@
 // A submitted file as one unit, although a long one is several jobs.
 
 import ClusterModel
-import FoundationEssentials
-import NodeEngine
-import NodeSupport
 import Reports
 import Wire
 

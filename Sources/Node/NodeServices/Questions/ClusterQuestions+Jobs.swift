@@ -4,8 +4,6 @@ import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
-import GRPCCore
-import Ledger
 import NodeEngine
 import NodeSupport
 import Reports

@@ -2,7 +2,6 @@
 // the sinks.
 
 import ClusterModel
-import FoundationEssentials
 import GRPCCore
 import Ledger
 import SearchWords

@@ -2,15 +2,11 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
-import GRPCCore
 import Ledger
 import Membership
 import NodeCluster
 import NodeEngine
 import NodeSupport
-import Reports
-import SystemSupport
 import Wire
 
 extension ClusterQuestions {

@@ -2,10 +2,6 @@
 // Queue and ledger hear nothing of it.
 
 import ClusterModel
-import Coordination
-import FoundationEssentials
-import GRPCCore
-import Ledger
 import Membership
 import NodeSupport
 import SwiftProtobuf

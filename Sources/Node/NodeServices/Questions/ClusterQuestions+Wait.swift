@@ -7,7 +7,6 @@ import GRPCCore
 import Membership
 import NodeCore
 import NodeEngine
-import NodeSupport
 import Reports
 import SwiftProtobuf
 import Wire

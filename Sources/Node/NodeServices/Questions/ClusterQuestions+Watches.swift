@@ -4,11 +4,9 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Glibc
-import Ledger
 import Membership
 import NodeEngine
 import NodeSupport
-import Transport
 import Wire
 
 extension ClusterQuestions {

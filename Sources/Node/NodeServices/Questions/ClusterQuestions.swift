@@ -5,16 +5,12 @@
 import AdminCodec
 import ClusterModel
 import Coordination
-import FoundationEssentials
 import Ledger
 import Membership
 import NodeCluster
 import NodeEngine
 import NodeSupport
 import Reports
-import Synchronization
-import SystemSupport
-import Transport
 import Wire
 
 /// Asks this node and the others.

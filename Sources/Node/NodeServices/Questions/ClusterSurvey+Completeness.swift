@@ -8,7 +8,6 @@ import Membership
 import NodeEngine
 import NodeSupport
 import Reports
-import SystemSupport
 import Wire
 
 extension ClusterSurvey {

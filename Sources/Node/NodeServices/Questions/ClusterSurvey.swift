@@ -6,13 +6,10 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
-import Ledger
 import Membership
 import NodeCluster
 import NodeEngine
 import NodeSupport
-import SystemSupport
 import Transport
 import Wire
 

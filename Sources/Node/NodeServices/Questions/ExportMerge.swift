@@ -2,7 +2,6 @@
 
 import Algorithms
 import ClusterModel
-import NodeSupport
 import SystemSupport
 import Wire
 

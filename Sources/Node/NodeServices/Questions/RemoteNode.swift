@@ -1,9 +1,6 @@
 // Other nodes: as operators name them, and as commands and questions are passed on to them.
 
 import ClusterModel
-import Coordination
-import FoundationEssentials
-import Ledger
 import Membership
 import NodeEngine
 import Synchronization

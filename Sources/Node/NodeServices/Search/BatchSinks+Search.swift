@@ -7,7 +7,6 @@ import ClusterModel
 import FoundationEssentials
 import Ledger
 import NodeCore
-import NodeEngine
 import NodeSupport
 import ResultDatabases
 import Results

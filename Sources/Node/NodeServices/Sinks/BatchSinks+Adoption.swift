@@ -10,9 +10,7 @@ import Ledger
 import NodeCore
 import NodeEngine
 import ResultDatabases
-import Results
 import SystemSupport
-import Wire
 
 /// The entries of a chunk after the sink was consulted.
 struct AdoptedChunk: Sendable {

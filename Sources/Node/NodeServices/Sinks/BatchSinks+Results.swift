@@ -2,10 +2,7 @@
 // index is the fallback for a stub of an earlier release, and for a segment that is gone.
 
 import ClusterModel
-import Coordination
 import NodeCore
-import NodeEngine
-import NodeSupport
 import ResultDatabases
 import Results
 import Synchronization

@@ -3,12 +3,10 @@
 import ClusterModel
 import Coordination
 import FoundationEssentials
-import ImageSources
 import Ledger
 import NodeCore
 import NodeEngine
 import NodeSupport
-import ObjectStorage
 import Results
 import Synchronization
 import SystemSupport

@@ -3,7 +3,6 @@
 import ClusterModel
 import Glibc
 import ImageSources
-import Results
 import SystemPackage
 import SystemSupport
 

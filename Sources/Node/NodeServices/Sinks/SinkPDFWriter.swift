@@ -9,10 +9,8 @@ import ImageSources
 import Ledger
 import Logging
 import NodeCore
-import NodeEngine
 import Results
 import Synchronization
-import SystemPackage
 import SystemSupport
 import Wire
 import WorkerPool
@@ -170,8 +168,8 @@ package struct SinkPDFWriter: Sendable {
                 (result, isStored) = (try? ResultCodec.decode(body), true)
             }
             if result.map({ ResultCodec.digest(of: $0).hex }) != part.resultDigest {
-                let key: JobKey = job.key
-                guard let now = try await sinks.questions.answered([key], withResult: true).first, now.hasResult else {
+                guard let now = try await sinks.questions.answered([job.key], withResult: true).first, now.hasResult
+                else {
                     return .notDue
                 }
                 let isDelivered: Bool = try !ResultCodec.decode(Array(now.result), withOutputs: false).isWhole

@@ -3,12 +3,13 @@
 import ClusterModel
 import ImageSources
 import ObjectStorage
-import Results
 import SystemPackage
 import SystemSupport
 
 /// A prefix; its files are the objects whose keys continue it with a slash and a name.
 struct SinkPrefix: SinkStorage {
+    private static let pageKeyCount: Int = 1_000
+
     let s3: S3Client
     /// Without a slash at its end.
     let location: S3Location
@@ -22,13 +23,12 @@ struct SinkPrefix: SinkStorage {
         return location.with(key: location.key + slash + Array(name.utf8))
     }
 
-    private static let pageKeyCount: Int = 1_000
-
-    private func page(_ prefix: S3Location, token: String? = nil, after: [UInt8]?, limit: Int = pageKeyCount)
-        async throws(SinkError)
-        -> ListedPage
-    {
-        do { return try await s3.page(prefix, token: token, startAfter: after, limit: limit) } catch {
+    private func page(
+        _ prefix: S3Location, token: String? = nil, after: [UInt8]?, limit: Int = pageKeyCount
+    ) async throws(SinkError) -> ListedPage {
+        do throws(StoreError) {
+            return try await s3.page(prefix, token: token, startAfter: after, limit: limit)
+        } catch {
             throw SinkError(error.text)
         }
     }

@@ -1,18 +1,14 @@
 // Performs the requests of `SinkLifecycle` for one batch. It decides nothing.
 
 import ClusterModel
-import Coordination
 import ImageSources
-import Ledger
 import Logging
 import NodeCore
-import NodeEngine
 import NodeSupport
 import ObjectStorage
 import ResultDatabases
 import Results
 import SystemSupport
-import Transport
 import Wire
 
 /// Runs one procedure on the sink of a batch.

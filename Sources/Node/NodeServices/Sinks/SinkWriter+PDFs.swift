@@ -5,7 +5,6 @@ import Ledger
 import NodeCore
 import NodeEngine
 import NodeSupport
-import Results
 import Synchronization
 import SystemSupport
 

@@ -14,11 +14,8 @@ import Logging
 import NodeCore
 import NodeEngine
 import NodeSupport
-import ObjectStorage
-import Results
 import Synchronization
 import SystemSupport
-import Wire
 import WorkerPool
 
 /// The writer of one node.

@@ -6,7 +6,6 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
 import ImageSources
 import Membership
 import NodeCluster
@@ -15,7 +14,6 @@ import NodeSupport
 import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
-import Transport
 import Wire
 
 /// What a local or uploaded file is to a job that has its path, but comes from elsewhere and has another fingerprint.

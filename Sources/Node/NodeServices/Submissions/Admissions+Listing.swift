@@ -2,11 +2,9 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
 import GRPCCore
 import NodeEngine
 import NodeSupport
-import ObjectStorage
 import Synchronization
 import Wire
 

@@ -5,10 +5,7 @@
 
 import ClusterModel
 import Coordination
-import FoundationEssentials
-import Ledger
 import Membership
-import NodeEngine
 import NodeSupport
 import SwiftProtobuf
 import Wire

@@ -2,7 +2,6 @@
 // that it leaves neither a batch nor a record.
 
 import ClusterModel
-import FoundationEssentials
 import NodeSupport
 import ObjectStorage
 import SystemSupport

@@ -3,14 +3,10 @@
 import ClusterModel
 import Coordination
 import FoundationEssentials
-import Ledger
 import NodeEngine
-import NodeSupport
-import Results
 import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport
-import Transport
 import Wire
 
 extension Admissions {

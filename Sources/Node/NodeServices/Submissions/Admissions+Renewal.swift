@@ -1,9 +1,6 @@
 // A new signature for a file that was split: its further parts are jobs of their own, and need it too.
 
 import ClusterModel
-import Coordination
-import FoundationEssentials
-import NodeEngine
 import Wire
 
 extension Admissions {

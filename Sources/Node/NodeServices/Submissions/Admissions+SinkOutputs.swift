@@ -3,8 +3,6 @@
 import ClusterModel
 import Coordination
 import FoundationEssentials
-import NodeSupport
-import NodeCore
 import ObjectStorage
 import Results
 import Submission

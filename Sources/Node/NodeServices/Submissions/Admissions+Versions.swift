@@ -4,9 +4,7 @@
 // interrupted batch that this cluster resumes. A new source needs no version, so an outage never keeps it from
 // becoming a job.
 
-import AdminCodec
 import ClusterModel
-import Coordination
 import FoundationEssentials
 import NodeSupport
 import ObjectStorage

@@ -8,10 +8,8 @@ import ImageSources
 import Membership
 import NodeEngine
 import NodeSupport
-import ObjectStorage
 import enum Submission.SkipReason
 import SwiftProtobuf
-import SystemSupport
 import Wire
 
 /// Admits jobs through this node.

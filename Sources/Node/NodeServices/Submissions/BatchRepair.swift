@@ -13,7 +13,6 @@ import FoundationEssentials
 import Ledger
 import NodeEngine
 import NodeSupport
-import SystemSupport
 import Wire
 
 /// The stage of a batch's repair. The raw values appear in JSON output.

@@ -5,7 +5,6 @@
 // rest is left alone. Where none do, for example because the shard also lost jobs of a list, the hint decides.
 
 import ClusterModel
-import FoundationEssentials
 import Wire
 
 /// Selects the inputs that a repair submits. It has no I/O.

@@ -5,7 +5,6 @@
 
 import AdminCodec
 import ClusterModel
-import Coordination
 import FoundationEssentials
 import ObjectStorage
 import Submission

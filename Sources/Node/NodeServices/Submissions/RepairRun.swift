@@ -202,8 +202,9 @@ struct RepairRun: Sendable {
             for entries in candidates.map(\.entry).chunked(by: Limits.submissionChunkCount) {
                 repeat {
                     try Task.checkCancellation()
-                } while try await admissions.admit(entries, to: batch, header, submission: BatchRepair.id).unanswered
-                    > 0
+                } while try await admissions.admit(
+                    entries, to: batch, header, submission: BatchRepair.id
+                ).unanswered > 0
                 count(entries.count)
             }
         } catch {

@@ -1,7 +1,6 @@
 // Object stores and web servers as a `SourceFeed` reads them, in a command or in a repair.
 
 import ClusterModel
-import NodeSupport
 import ObjectStorage
 import Submission
 import SystemSupport

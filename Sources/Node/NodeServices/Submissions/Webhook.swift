@@ -6,11 +6,9 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Ledger
-import NodeCluster
 import NodeCore
 import NodeEngine
 import NodeSupport
-import SystemSupport
 
 /// A request to be notified when a batch ends.
 package struct Webhook: Codable, Hashable, Sendable {

@@ -5,10 +5,8 @@ import AdminCodec
 import ClusterModel
 import Coordination
 import FoundationEssentials
-import Ledger
 import Reports
 import SystemSupport
-import Transport
 import Wire
 
 /// How a job of a sample ended; the raw values are those of `VerifiedJob.verdict`.

@@ -3,7 +3,6 @@
 
 import ClusterModel
 import Dispatch
-import ImageSources
 import NodeEngine
 import NodeSupport
 import Synchronization

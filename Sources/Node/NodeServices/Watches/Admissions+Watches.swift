@@ -1,13 +1,9 @@
 // What watches submit (docs/guides/watch-folders.md).
 
 import ClusterModel
-import Coordination
 import FoundationEssentials
 import Ledger
-import NodeEngine
-import NodeSupport
 import Results
-import SystemSupport
 import Wire
 
 extension Admissions {

@@ -10,7 +10,6 @@
 
 import AdminCodec
 import ClusterModel
-import FoundationEssentials
 import ObjectStorage
 import Submission
 import Synchronization
@@ -388,8 +387,8 @@ final class PrefixRunner: WatchRunner {
     /// Those of the keys that are there, in their order.
     private func objects(_ keys: [[UInt8]]) async throws(StoreError) -> [ListedObject] {
         do {
-            return try await keys.concurrentMap(limit: .max) { [lister] in try await lister.object($0) }.compactMap(
-                \.self)
+            let found = try await keys.concurrentMap(limit: .max) { [lister] in try await lister.object($0) }
+            return found.compactMap(\.self)
         } catch {
             throw error as? StoreError ?? StoreError(.cancelled, "given up")
         }

@@ -6,7 +6,6 @@
 
 import ClusterModel
 import Coordination
-import Ledger
 import Logging
 import NodeCore
 import NodeEngine
