@@ -41,6 +41,7 @@ let products: [String: [String]] = [
     "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2"],
     "grpc-swift-protobuf": ["GRPCProtobuf"],
     "hummingbird": ["Hummingbird", "HummingbirdCore", "HummingbirdTLS", "HummingbirdTesting"],
+    "swift-algorithms": ["Algorithms"],
     "swift-argument-parser": ["ArgumentParser"],
     "swift-asn1": ["SwiftASN1"],
     "swift-certificates": ["X509"],
@@ -58,7 +59,6 @@ let products: [String: [String]] = [
 /// One library of each indirect dependency. SwiftPM warns about a pinned package that no target uses, so a target of the
 /// tests depends on these, on a platform that is never built. Nothing more is compiled or linked.
 let indirect: [Target.Dependency] = [
-    ("swift-algorithms", "Algorithms"),
     ("swift-async-algorithms", "AsyncAlgorithms"),
     ("swift-atomics", "Atomics"),
     ("swift-collections", "DequeModule"),
@@ -134,6 +134,7 @@ let package = Package(
     products: [.library(name: "OCRClient", targets: ["OCRClient"])],
     // Without their default traits, swift-protobuf and Hummingbird need no more of Foundation than FoundationEssentials: no ICU.
     dependencies: [
+        .package(url: "https://github.com/apple/swift-algorithms.git", exact: "1.2.1"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", exact: "1.8.2"),
         .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
         .package(url: "https://github.com/apple/swift-log.git", exact: "1.16.2"),
@@ -154,7 +155,6 @@ let package = Package(
 
         // Indirect dependencies, pinned so that every build uses the tested versions. `make check` fails if one is missing.
         // The default trait of swift-configuration would add a JSON parser that nothing uses.
-        .package(url: "https://github.com/apple/swift-algorithms.git", exact: "1.2.1"),
         .package(url: "https://github.com/apple/swift-async-algorithms.git", exact: "1.1.4"),
         .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
         .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
@@ -318,9 +318,10 @@ let package = Package(
             "Sources/Node/NodeServices",
             uses:
                 """
-                AdminCodec Algorithms CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership
-                NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage PageFormats Reports ResultDatabases Results
-                SearchWords ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
+                AdminCodec Algorithms CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging
+                Membership NodeCluster NodeCore NodeEngine NodeSupport ObjectStorage PageFormats Reports ResultDatabases
+                Results SearchWords ServiceLifecycle Submission SwiftProtobuf SystemPackage SystemSupport Transport Wire
+                WorkerMain WorkerPool
                 """),
         library(
             "Sources/Node/NodeRuntime",
