@@ -43,7 +43,7 @@ static struct archive *reader_of(book_format format) {
 book_archive *book_archive_open(book_format format, const void *bytes, size_t byte_count) {
     struct archive *archive = reader_of(format);
     if (archive != NULL) (void)archive_read_open_memory(archive, bytes, byte_count);
-    return (book_archive *)archive;
+    return archive;
 }
 
 struct pieces {
@@ -73,21 +73,21 @@ book_archive *book_archive_open_tar(book_source source, void *context) {
     }
     *pieces = (struct pieces){source, context};
     (void)archive_read_open(archive, pieces, NULL, next_piece, close_pieces);
-    return (book_archive *)archive;
+    return archive;
 }
 
-int64_t book_archive_header_position(book_archive *archive) { return archive_read_header_position((struct archive *)archive); }
+int64_t book_archive_header_position(book_archive *archive) { return archive_read_header_position(archive); }
 
-int64_t book_archive_position(book_archive *archive) { return archive_filter_bytes((struct archive *)archive, 0); }
+int64_t book_archive_position(book_archive *archive) { return archive_filter_bytes(archive, 0); }
 
-void book_archive_close(book_archive *archive) { archive_read_free((struct archive *)archive); }
+void book_archive_close(book_archive *archive) { archive_read_free(archive); }
 
 int book_archive_next(book_archive *archive, book_member *member) {
     // An archive that could not be opened has its error, which a further call would replace.
-    if (archive_file_count((struct archive *)archive) == 0 && archive_errno((struct archive *)archive) != 0) return -1;
+    if (archive_file_count(archive) == 0 && archive_errno(archive) != 0) return -1;
     struct archive_entry *entry = NULL;
     const locale_t usual = uselocale(unicode);
-    const int status = archive_read_next_header((struct archive *)archive, &entry);
+    const int status = archive_read_next_header(archive, &entry);
     const bool is_member = status == ARCHIVE_OK || status == ARCHIVE_WARN;
     const char *name = is_member ? archive_entry_pathname(entry) : NULL;
     uselocale(usual);
@@ -103,11 +103,11 @@ int book_archive_next(book_archive *archive, book_member *member) {
 }
 
 ptrdiff_t book_archive_read(book_archive *archive, void *buffer, size_t capacity) {
-    const la_ssize_t count = archive_read_data((struct archive *)archive, buffer, capacity);
+    const la_ssize_t count = archive_read_data(archive, buffer, capacity);
     return count < 0 ? -1 : count;
 }
 
 const char *book_archive_error(book_archive *archive) {
-    const char *text = archive_error_string((struct archive *)archive);
+    const char *text = archive_error_string(archive);
     return text != NULL ? text : "the archive is damaged";
 }

@@ -22,9 +22,8 @@ template <typename Body> auto guarded(char *error, size_t capacity, const Body &
 
 Pix *ocr::from_rgba(PixOwner page) {
     pixEndianByteSwap(page.get());
-    auto *image = reinterpret_cast<ocr_image *>(page.release());
-    ocr_image_note_alpha(image);
-    return reinterpret_cast<Pix *>(ocr_image_on_white(image, false));
+    ocr_image_note_alpha(page.get());
+    return ocr_image_on_white(page.release(), false);
 }
 
 extern "C" {
@@ -52,7 +51,7 @@ bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height) {
 }
 
 ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity) {
-    return guarded(error, capacity, [&] { return reinterpret_cast<ocr_image *>(file->decode(index)); });
+    return guarded(error, capacity, [&] { return file->decode(index); });
 }
 
 }  // extern "C"

@@ -203,5 +203,5 @@ void ocr_jpeg_examine_part(
 ocr_image *ocr_image_decode_damaged_jpeg(const uint8_t *bytes, size_t byte_count) {
     PIX *pix = pixReadMemJpeg(bytes, byte_count, 0, 1, NULL, L_JPEG_CONTINUE_WITH_BAD_DATA);
     if (pix != NULL) pixSetInputFormat(pix, IFF_JFIF_JPEG);
-    return (ocr_image *)pix;
+    return pix;
 }

@@ -16,15 +16,15 @@ Pix *grey_of_16_bits(Pix *image, int greatest) {
     const int width = pixGetWidth(image), height = pixGetHeight(image);
     l_uint32 most = 0;
     for (int row = 0; row < height; row++) {
-        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
+        const l_uint32 *line = ocr::row_of(image, row);
         for (int column = 0; column < width; column++) most = std::max<l_uint32>(most, GET_DATA_TWO_BYTES(line, column));
     }
     const l_uint32 told = greatest > 0 ? static_cast<l_uint32>(greatest) : 0;
     const l_uint32 full = told >= most && told > 0 ? told : most < 1024 ? 1023 : most < 4096 ? 4095 : 65535;
     Pix *grey = pixCreate(width, height, 8);
     for (int row = 0; grey != nullptr && row < height; row++) {
-        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
-        l_uint32 *to = pixGetData(grey) + static_cast<size_t>(row) * pixGetWpl(grey);
+        const l_uint32 *line = ocr::row_of(image, row);
+        l_uint32 *to = ocr::row_of(grey, row);
         for (int column = 0; column < width; column++) {
             SET_DATA_BYTE(to, column, GET_DATA_TWO_BYTES(line, column) * 255 / full);
         }
@@ -38,7 +38,7 @@ Pix *grey_of_colour(Pix *image) {
     const int width = pixGetWidth(image), height = pixGetHeight(image);
     const l_uint32 alpha = pixGetSpp(image) == 4 ? 0xFF : 0;
     for (int row = 0; row < height; row++) {
-        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
+        const l_uint32 *line = ocr::row_of(image, row);
         l_uint32 differences = 0;
         for (int column = 0; column < width; column++) {
             differences |= ((line[column] ^ (line[column] >> 8)) & 0x00FFFF00) | (~line[column] & alpha);
@@ -82,17 +82,15 @@ uint8_t *written(Pix *pix, int format, int quality, size_t *byte_count) {
 
 extern "C" {
 
-uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
-    Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
-    const PixOwner pix = original != nullptr ? shown(original, picture, side) : nullptr;
+uint8_t *ocr_picture_encoded(ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
+    const PixOwner pix = image != nullptr ? shown(image, picture, side) : nullptr;
     if (pix == nullptr) return nullptr;
     return written(pix.get(), pixGetDepth(pix.get()) == 1 ? IFF_PNG : IFF_JFIF_JPEG, quality, byte_count);
 }
 
-uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
-    Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
-    PixOwner pix(grey_of_colour(original));
-    pix = shown(pix != nullptr ? pix.get() : original, picture, side);
+uint8_t *ocr_picture_for_document(ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
+    PixOwner pix(grey_of_colour(image));
+    pix = shown(pix != nullptr ? pix.get() : image, picture, side);
     if (pix == nullptr) return nullptr;
     // At zlib's default level, packing a page costs as much as recognising it.
     pixSetZlibCompression(pix.get(), 2);
@@ -103,7 +101,7 @@ uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, i
 uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count) {
     // The least that saves most: other readers have the picture for a moment only.
     const int compression = 1;
-    PixOwner pix(pixClone(reinterpret_cast<Pix *>(image)));
+    PixOwner pix(pixClone(image));
     while (pix != nullptr) {
         pixSetZlibCompression(pix.get(), compression);
         uint8_t *bytes = written(pix.get(), IFF_PNG, 0, byte_count);

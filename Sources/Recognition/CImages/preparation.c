@@ -1,9 +1,9 @@
 // A page as Tesseract reads it best: in grey, and with letters of a height that it likes.
 
-#include <leptonica/allheaders.h>
 #include <stdlib.h>
 
 #include "CImages.h"
+#include "images/pix.h"
 
 enum {
     // Fewer pieces that may be letters tell nothing.
@@ -23,12 +23,9 @@ static PIX *grey(PIX *pix) {
 
 // Otsu's threshold of a sample of the pixels: counting all of them takes a quarter of the time of reading the page.
 static bool find_threshold(PIX *pix, int *threshold) {
-    PIX *sample = pixScaleByIntSampling(pix, THRESHOLD_STEP);
-    PIX *values = sample != NULL ? grey(sample) : NULL;
-    const bool is_found = values != NULL && pixSplitDistributionFgBg(values, 0, 1, threshold, NULL, NULL, NULL) == 0;
-    pixDestroy(&values);
-    pixDestroy(&sample);
-    return is_found;
+    SCOPED PIX *sample = pixScaleByIntSampling(pix, THRESHOLD_STEP);
+    SCOPED PIX *values = sample != NULL ? grey(sample) : NULL;
+    return values != NULL && pixSplitDistributionFgBg(values, 0, 1, threshold, NULL, NULL, NULL) == 0;
 }
 
 // The pixels of a colour image that `grey` would make darker than a threshold, without that copy; null if out of memory.
@@ -52,18 +49,15 @@ static PIX *two_valued(PIX *pix) {
     int threshold = 0;
     if (!find_threshold(pix, &threshold)) return NULL;
     if (pixGetDepth(pix) == 32) return darker_colours(pix, threshold);
-    PIX *page = pixGetDepth(pix) == 8 && pixGetColormap(pix) == NULL ? pixClone(pix) : grey(pix);
-    PIX *black = page != NULL ? pixThresholdToBinary(page, threshold) : NULL;
-    pixDestroy(&page);
-    return black;
+    SCOPED PIX *page = pixGetDepth(pix) == 8 && pixGetColormap(pix) == NULL ? pixClone(pix) : grey(pix);
+    return page != NULL ? pixThresholdToBinary(page, threshold) : NULL;
 }
 
-int ocr_image_letter_height(const ocr_image *image) {
-    PIX *black = two_valued((PIX *)image);
+int ocr_image_letter_height(ocr_image *image) {
+    SCOPED PIX *black = two_valued(image);
     if (black == NULL) return 0;
     const int limit = (pixGetHeight(black) + 9) / 10;
     BOXA *boxes = pixConnCompBB(black, 8);
-    pixDestroy(&black);
     // How often each height occurs.
     int *heights = boxes != NULL ? calloc((size_t)limit + 1, sizeof *heights) : NULL;
     long long count = 0, sum = 0;
@@ -91,10 +85,10 @@ int ocr_image_letter_height(const ocr_image *image) {
     return median;
 }
 
-bool ocr_image_is_two_valued(const ocr_image *image) { return pixGetDepth((PIX *)image) == 1; }
+bool ocr_image_is_two_valued(ocr_image *image) { return pixGetDepth(image) == 1; }
 
-ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {
-    PIX *page = grey((PIX *)image);
+ocr_image *ocr_image_prepared(ocr_image *image, float scale) {
+    SCOPED PIX *page = grey(image);
     if (page == NULL) return NULL;
     PIX *result;
     if (scale == 1) {
@@ -102,35 +96,29 @@ ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {
     } else if (scale < 1 && pixGetDepth(page) == 1) {
         result = pixScaleToGray(page, scale);
     } else {
-        PIX *whole = pixConvertTo8(page, 0);
+        SCOPED PIX *whole = pixConvertTo8(page, 0);
         result = whole != NULL ? pixScale(whole, scale, scale) : NULL;
-        pixDestroy(&whole);
     }
-    pixDestroy(&page);
     // Tesseract treats what was a PNG differently.
     if (result != NULL) pixSetInputFormat(result, IFF_UNKNOWN);
-    return (ocr_image *)result;
+    return result;
 }
 
-ocr_image *ocr_image_grey_copy(const ocr_image *image) {
-    PIX *page = grey((PIX *)image);
-    PIX *result = page != NULL ? pixConvertTo8(page, 0) : NULL;
-    pixDestroy(&page);
-    return (ocr_image *)result;
+ocr_image *ocr_image_grey_copy(ocr_image *image) {
+    SCOPED PIX *page = grey(image);
+    return page != NULL ? pixConvertTo8(page, 0) : NULL;
 }
 
 bool ocr_image_grey_samples(ocr_image *image, int width, int height, uint8_t *samples) {
-    PIX *grey = pixConvertTo8((PIX *)image, 0);
-    PIX *scaled = grey != NULL ? pixScaleToSize(grey, width, height) : NULL;
+    SCOPED PIX *grey = pixConvertTo8(image, 0);
+    SCOPED PIX *scaled = grey != NULL ? pixScaleToSize(grey, width, height) : NULL;
     const bool is_made = scaled != NULL && pixGetWidth(scaled) == width && pixGetHeight(scaled) == height;
     for (int y = 0; is_made && y < height; y++) {
         const l_uint32 *row = pixGetData(scaled) + ((size_t)y * (size_t)pixGetWpl(scaled));
         // Leptonica has the leftmost of four samples in the highest byte of a word.
         for (int x = 0; x < width; x++) *samples++ = (uint8_t)(row[x / 4] >> (24 - (8 * (x % 4))));
     }
-    pixDestroy(&scaled);
-    pixDestroy(&grey);
     return is_made;
 }
 
-ocr_image *ocr_image_shared(ocr_image *image) { return (ocr_image *)pixClone((PIX *)image); }
+ocr_image *ocr_image_shared(ocr_image *image) { return pixClone(image); }

@@ -138,7 +138,7 @@ ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64
     listen();
     PIX *pix = pixReadMemFromMultipageTiff(bytes, byte_count, &offset);
     if (pix != NULL) pixSetInputFormat(pix, IFF_TIFF);
-    return (ocr_image *)pix;
+    return pix;
 }
 static int resolution_of(TIFF *tiff) {
     float resolution = 0;
@@ -187,7 +187,7 @@ ocr_image *ocr_image_decode_tiff_rgba(
         }
     }
     TIFFClose(tiff);
-    return (ocr_image *)pix;
+    return pix;
 }
 
 // The sample with this index in a row, scaled to 8 bits.
@@ -230,7 +230,7 @@ ocr_image *ocr_image_decode_tiff_packed(const uint8_t *bytes, size_t byte_count,
     }
     free(row);
     TIFFClose(tiff);
-    return (ocr_image *)pix;
+    return pix;
 }
 
 // MARK: Damage

@@ -158,9 +158,8 @@ struct ocr_body {
 
 extern "C" {
 
-ocr_body *ocr_body_create(const ocr_image *image) {
+ocr_body *ocr_body_create(ocr_image *page) {
     try {
-        Pix *page = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
         auto body = std::make_unique<ocr_body>();
         const auto [shorter, longer] = std::minmax({pixGetWidth(page), pixGetHeight(page)});
         // By the area: a long strip, such as a column or a receipt, has letters no larger than a page of its width.
@@ -182,7 +181,7 @@ void ocr_body_free(ocr_body *body) { delete body; }
 
 int ocr_body_text_length(const ocr_body *body, int quarter_turns) { return body->votes[quarter_turns % 2]; }
 
-ocr_image *ocr_body_line(const ocr_body *body, const ocr_image *image, int quarter_turns, int index) {
+ocr_image *ocr_body_line(const ocr_body *body, ocr_image *image, int quarter_turns, int index) {
     const std::vector<Area> &lines = body->lines[quarter_turns % 2];
     if (index < 0 || static_cast<size_t>(index) >= lines.size()) return nullptr;
     const Area &line = lines[index];
@@ -192,19 +191,19 @@ ocr_image *ocr_body_line(const ocr_body *body, const ocr_image *image, int quart
     const auto on_page = [&](double length) { return static_cast<int>(length) * body->factor; };
     Box *box = boxCreate(on_page(area.left), on_page(area.top), on_page(area.width()), on_page(area.height()));
     // What reaches beyond the page is cut off.
-    const PixOwner part(box != nullptr ? pixClipRectangle(reinterpret_cast<Pix *>(const_cast<ocr_image *>(image)), box, nullptr) : nullptr);
+    const PixOwner part(box != nullptr ? pixClipRectangle(image, box, nullptr) : nullptr);
     boxDestroy(&box);
     if (part == nullptr) return nullptr;
     // In grey: colours take three times as long to read.
     const PixOwner grey(pixGetColormap(part.get()) != nullptr ? pixRemoveColormap(part.get(), REMOVE_CMAP_TO_GRAYSCALE) : pixConvertTo8(part.get(), 0));
-    return grey != nullptr ? reinterpret_cast<ocr_image *>(pixRotateOrth(grey.get(), quarter_turns)) : nullptr;
+    return grey != nullptr ? pixRotateOrth(grey.get(), quarter_turns) : nullptr;
 }
 
-ocr_image *ocr_body_excerpt(const ocr_body *body, const ocr_image *image, int quarter_turns, int line_count) {
+ocr_image *ocr_body_excerpt(const ocr_body *body, ocr_image *image, int quarter_turns, int line_count) {
     Pixa *lines = pixaCreate(line_count);
     if (lines == nullptr) return nullptr;
     for (int index = 0; index < line_count; index++) {
-        const PixOwner line(reinterpret_cast<Pix *>(ocr_body_line(body, image, quarter_turns, index)));
+        const PixOwner line(ocr_body_line(body, image, quarter_turns, index));
         if (line == nullptr) break;
         // Each by its own threshold: the paper around it would otherwise be ink beside the white between the lines.
         Pix *black = nullptr;
@@ -214,8 +213,8 @@ ocr_image *ocr_body_excerpt(const ocr_body *body, const ocr_image *image, int qu
     const PixOwner column(pixaGetCount(lines) > 0 ? pixaDisplayLinearly(lines, L_VERT, 1, 0, excerpt_margin, 0, nullptr) : nullptr);
     pixaDestroy(&lines);
     Pix *excerpt = column != nullptr ? pixAddBorder(column.get(), excerpt_margin, 0) : nullptr;
-    if (excerpt != nullptr) pixCopyResolution(excerpt, reinterpret_cast<Pix *>(const_cast<ocr_image *>(image)));
-    return reinterpret_cast<ocr_image *>(excerpt);
+    if (excerpt != nullptr) pixCopyResolution(excerpt, image);
+    return excerpt;
 }
 
 }  // extern "C"

@@ -2,10 +2,10 @@
 //
 // Everything here takes time and memory in proportion to the sketch, whatever is on the page.
 
-#include <leptonica/allheaders.h>
 #include <stdlib.h>
 
 #include "CLayout.h"
+#include "images/pix.h"
 
 struct ocr_sketch {
     PIX *pix;
@@ -22,10 +22,7 @@ static const int outer_percent = 35;
 // An average column of pixels has at least so many times the ink of a gutter.
 static const int gutter_contrast = 5;
 
-static int longer_side(PIX *pix) {
-    const int width = pixGetWidth(pix), height = pixGetHeight(pix);
-    return width > height ? width : height;
-}
+static int longer_side(PIX *pix) { return L_MAX(pixGetWidth(pix), pixGetHeight(pix)); }
 
 // `pix` in 8 bits of grey, halved until its longer side has at most `side` pixels; null if out of memory.
 static PIX *reduced_grey(PIX *pix, int side, int *reduction) {
@@ -49,13 +46,13 @@ static PIX *reduced_grey(PIX *pix, int side, int *reduction) {
     return grey;
 }
 
-ocr_image *ocr_image_reduced(const ocr_image *image, int side) {
+ocr_image *ocr_image_reduced(ocr_image *image, int side) {
     int reduction;
-    return (ocr_image *)reduced_grey((PIX *)image, side, &reduction);
+    return reduced_grey(image, side, &reduction);
 }
 
 ocr_image *ocr_image_straightened(ocr_image *image, float degrees) {
-    PIX *pix = (PIX *)image;
+    SCOPED PIX *pix = image;
     PIX *turned = pixRotate(
         pix, degrees * 3.14159265f / 180, L_ROTATE_AREA_MAP, L_BRING_IN_WHITE, pixGetWidth(pix), pixGetHeight(pix));
     if (turned != NULL) {
@@ -63,25 +60,18 @@ ocr_image *ocr_image_straightened(ocr_image *image, float degrees) {
         pixSetInputFormat(turned, pixGetInputFormat(pix));
         pixCopyResolution(turned, pix);
     }
-    pixDestroy(&pix);
-    return (ocr_image *)turned;
+    return turned;
 }
 
-ocr_sketch *ocr_sketch_create(const ocr_image *image) {
-    ocr_sketch *sketch = calloc(1, sizeof *sketch);
-    if (sketch == NULL) return NULL;
-    PIX *grey = reduced_grey((PIX *)image, sketch_side, &sketch->reduction);
-    if (grey != NULL) {
-        // Paper that is dark at an edge would hide the lines there. Too small an image has no background to speak of.
-        PIX *even = pixBackgroundNormSimple(grey, NULL, NULL);
-        sketch->pix = pixThresholdToBinary(even != NULL ? even : grey, sketch->reduction > 1 ? lightest_reduced_ink : lightest_ink);
-        pixDestroy(&even);
-        pixDestroy(&grey);
-    }
-    if (sketch->pix == NULL) {
-        free(sketch);
-        return NULL;
-    }
+ocr_sketch *ocr_sketch_create(ocr_image *image) {
+    int reduction;
+    SCOPED PIX *grey = reduced_grey(image, sketch_side, &reduction);
+    if (grey == NULL) return NULL;
+    // Paper that is dark at an edge would hide the lines there. Too small an image has no background to speak of.
+    SCOPED PIX *even = pixBackgroundNormSimple(grey, NULL, NULL);
+    SCOPED PIX *black = pixThresholdToBinary(even != NULL ? even : grey, reduction > 1 ? lightest_reduced_ink : lightest_ink);
+    ocr_sketch *sketch = black != NULL ? malloc(sizeof *sketch) : NULL;
+    if (sketch != NULL) *sketch = (ocr_sketch){pixClone(black), reduction};
     return sketch;
 }
 

@@ -45,10 +45,10 @@ ocr_detector *ocr_detector_create(const char *directory, char *error, size_t cap
 
 void ocr_detector_free(ocr_detector *detector) { delete detector; }
 
-bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation) {
+bool ocr_detector_look(ocr_detector *detector, ocr_image *image, int letter_limit, ocr_orientation *orientation) {
     *orientation = ocr_orientation{};
     // In grey: of some palettes the detector sees nothing.
-    const ocr::PixOwner grey(reinterpret_cast<Pix *>(ocr_image_reduced(image, greatest_side)));
+    const ocr::PixOwner grey(ocr_image_reduced(image, greatest_side));
     return grey != nullptr && ocr::succeeds([&] {
         tesseract::TessBaseAPI &api = detector->api;
         api.SetPageSegMode(tesseract::PSM_AUTO_OSD);

@@ -79,8 +79,8 @@ double pale_share(Pix *page, Pix *black) {
     const int width = std::min(pixGetWidth(page), pixGetWidth(black)), height = std::min(pixGetHeight(page), pixGetHeight(black));
     double pale = 0, all = 0;
     for (int y = 0; y < height; y += row_step) {
-        const l_uint32 *row = pixGetData(page) + static_cast<size_t>(y) * pixGetWpl(page);
-        const l_uint32 *bits = pixGetData(black) + static_cast<size_t>(y) * pixGetWpl(black);
+        const l_uint32 *row = ocr::row_of(page, y);
+        const l_uint32 *bits = ocr::row_of(black, y);
         const auto grey = [&](int x) { return static_cast<int>(depth == 8 ? GET_DATA_BYTE(row, x) : row[x] >> L_GREEN_SHIFT & 0xFF); };
         for (int x = stroke_reach; x + stroke_reach < width; x++) {
             if (std::min(grey(x - stroke_reach), grey(x + stroke_reach)) - grey(x) < stroke_contrast) continue;
@@ -132,8 +132,7 @@ void judge(tesseract::TessBaseAPI &api, const ocr_look &look, ocr_page &page) {
 void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &request, const ocr_look *look, ocr_page &page) {
     ocr::prepare(api, request.resolution, static_cast<tesseract::PageSegMode>(request.mode), look != nullptr && look->has_local_thresholds);
     const ocr::Variables variables(api, request.variables);
-    const bool is_copied = look != nullptr && look->page != nullptr;
-    Pix *original = is_copied ? reinterpret_cast<Pix *>(const_cast<ocr_image *>(look->page)) : pix.get();
+    Pix *original = look != nullptr && look->page != nullptr ? look->page : pix.get();
     page.width = pixGetWidth(original);
     page.height = pixGetHeight(original);
     const double scale_x = static_cast<double>(page.width) / pixGetWidth(pix.get());
@@ -278,19 +277,19 @@ void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacit
 void ocr_engine_recognise(
     ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page) {
     *page = ocr_page{};
-    PixOwner pix(reinterpret_cast<Pix *>(image));
+    PixOwner pix(image);
     page->status = ocr::status_of([&] { recognise(engine->api, std::move(pix), *request, look, *page); }, page->error, sizeof page->error);
     if (page->status != OCR_STATUS_DONE) ocr_page_free(page);
 }
 
 ocr_status ocr_engine_read_line(
-    ocr_engine *engine, const ocr_image *line, int deadline_milliseconds, ocr_reading *reading) {
+    ocr_engine *engine, ocr_image *line, int deadline_milliseconds, ocr_reading *reading) {
     *reading = ocr_reading{};
     return ocr::status_of([&] {
         tesseract::TessBaseAPI &api = engine->api;
         ocr::prepare(api, 0, tesseract::PSM_SINGLE_LINE);
         // Changes no pixel.
-        api.SetImage(reinterpret_cast<Pix *>(const_cast<ocr_image *>(line)));
+        api.SetImage(line);
         ProcessorMonitor(deadline_milliseconds).recognise(api);
         read(api, *reading);
         api.Clear();

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 /// An opened archive; its bytes belong to the caller and must outlive it.
-typedef struct book_archive book_archive;
+typedef struct archive book_archive;
 
 /// BOOK_ZIP_MEMBER begins at the header of one member, and needs no directory.
 typedef enum book_format { BOOK_ZIP, BOOK_ZIP_MEMBER, BOOK_TAR, BOOK_GZIP, BOOK_XZ } book_format;

@@ -25,7 +25,7 @@ void ocr_messages_end(char *buffer, size_t capacity);
 // MARK: Images
 
 // A decoded image (leptonica's PIX).
-typedef struct ocr_image ocr_image;
+typedef struct Pix ocr_image;
 
 // Damage that cannot be counted in rows.
 typedef enum ocr_doubt {
@@ -97,18 +97,18 @@ uint8_t *ocr_image_grey_rows(ocr_image *image, size_t *row_byte_count);
 // memory.
 ocr_image *ocr_image_turned(ocr_image *image, int quarter_turns, bool mirrored);
 void ocr_image_free(ocr_image *image);
-int ocr_image_width(const ocr_image *image);
-int ocr_image_height(const ocr_image *image);
+int ocr_image_width(ocr_image *image);
+int ocr_image_height(ocr_image *image);
 // Vertical pixels per inch, 0 if the image does not say.
-int ocr_image_resolution(const ocr_image *image);
+int ocr_image_resolution(ocr_image *image);
 // Pixels per inch along a row and down a column; 0: they are not known.
 void ocr_image_set_resolution(ocr_image *image, int across, int down);
 // By how much an image is to be scaled for its pixels to be square; 1 and 1 where they are, nearly or as far as is known.
-void ocr_image_squaring(const ocr_image *image, float *x, float *y);
+void ocr_image_squaring(ocr_image *image, float *x, float *y);
 // `image` scaled, its resolution too. Consumes `image`; null if out of memory.
 ocr_image *ocr_image_scaled(ocr_image *image, float x, float y);
 // 0xRRGGBB of one pixel of an image of any depth.
-uint32_t ocr_image_pixel(const ocr_image *image, int x, int y);
+uint32_t ocr_image_pixel(ocr_image *image, int x, int y);
 
 // An image of 32 bits without pixels set; null if out of memory. A pixel is 0xRRGGBBAA, and rows have no gaps.
 ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels);
@@ -137,20 +137,20 @@ ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capa
 // MARK: Parts of a page
 
 // A rectangle without its right and bottom edges, as far as it lies in the image; null if it is empty, or if out of memory.
-ocr_image *ocr_image_part(const ocr_image *image, int left, int top, int right, int bottom);
+ocr_image *ocr_image_part(ocr_image *image, int left, int top, int right, int bottom);
 // Two images of one depth side by side, on white and level with each other's middle; null if out of memory.
-ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right);
+ocr_image *ocr_image_side_by_side(ocr_image *left, ocr_image *right);
 
 // MARK: Preparation for a better reading
 
 // Pixels from the foot to the head of most small letters of a page: the median height of its pieces that may be letters, each
 // weighed by its height. 0 where there are too few.
-int ocr_image_letter_height(const ocr_image *image);
-bool ocr_image_is_two_valued(const ocr_image *image);
+int ocr_image_letter_height(ocr_image *image);
+bool ocr_image_is_two_valued(ocr_image *image);
 // A copy of `image` in grey, scaled; null if out of memory. A bitonal one stays bitonal at scale 1.
-ocr_image *ocr_image_prepared(const ocr_image *image, float scale);
+ocr_image *ocr_image_prepared(ocr_image *image, float scale);
 // A copy with one byte for each pixel, as `ocr_image_grey` makes it; null if out of memory.
-ocr_image *ocr_image_grey_copy(const ocr_image *image);
+ocr_image *ocr_image_grey_copy(ocr_image *image);
 // Writes `width` times `height` grey samples, row by row, scaling the image to that size. False if out of memory.
 bool ocr_image_grey_samples(ocr_image *image, int width, int height, uint8_t *samples);
 // The same pixels once more, to be freed on their own.
@@ -168,10 +168,10 @@ typedef struct ocr_picture {
 
 // `image` for people: a PNG where it is black and white, else a JPEG, whose longer side has at most `side` pixels. For
 // `ocr_picture_free`; null if out of memory.
-uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
+uint8_t *ocr_picture_encoded(ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
 // `image` as a file that a PDF can hold. With a `quality` of 0 it loses nothing: Group 4 TIFF or PNG. Otherwise it is a JPEG,
 // unless it is bitonal and keeps its size. For `ocr_picture_free`; null if out of memory.
-uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
+uint8_t *ocr_picture_for_document(ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
 // An image as PNG of at most `byte_limit` bytes, for `ocr_picture_free`; in grey and smaller where it would have more. Null
 // if out of memory.
 uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count);

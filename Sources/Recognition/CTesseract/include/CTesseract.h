@@ -58,7 +58,7 @@ ocr_detector *ocr_detector_create(const char *directory, char *error, size_t cap
 void ocr_detector_free(ocr_detector *detector);
 // Looks at up to `letter_limit` letters of a page, and needs a tenth as many. False when Tesseract failed; then the detector is
 // to be freed.
-bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation);
+bool ocr_detector_look(ocr_detector *detector, ocr_image *image, int letter_limit, ocr_orientation *orientation);
 
 // MARK: Recognition
 
@@ -100,7 +100,7 @@ typedef struct ocr_layout ocr_layout;
 typedef struct ocr_look {
     // The page as it was scanned, of which `image` is a copy in grey, of any size; null where it is the page itself. The
     // boxes and the resolution are those of the page. Not consumed.
-    const ocr_image *page;
+    ocr_image *page;
     // Black is what is darker than its surroundings (Sauvola), not what is darker than one threshold.
     bool has_local_thresholds;
     // The model frk reads: it takes `ch` for `<` and `ck` for `>`, which are mended.
@@ -155,12 +155,12 @@ void ocr_page_free(ocr_page *page);
 bool ocr_page_elements(const ocr_page *page, ocr_elements *elements);
 
 // Null if out of memory.
-ocr_survey *ocr_survey_create(const ocr_image *page);
+ocr_survey *ocr_survey_create(ocr_image *page);
 // That of the same page after clockwise quarter turns; null if out of memory.
 ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns);
 void ocr_survey_free(ocr_survey *survey);
 // The flattened page, which belongs to the survey; perhaps with white in the place of the tables that were read.
-const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
+ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
 
 // An affine map: (u, v) goes to (a u + c v + x, b u + d v + y).
 typedef struct ocr_map {
@@ -221,7 +221,7 @@ typedef struct ocr_reading {
 
 // Reads an image of one line. After any status but DONE the engine is to be freed.
 ocr_status ocr_engine_read_line(
-    ocr_engine *engine, const ocr_image *line, int deadline_milliseconds, ocr_reading *reading);
+    ocr_engine *engine, ocr_image *line, int deadline_milliseconds, ocr_reading *reading);
 
 // MARK: The fast engine
 

@@ -341,11 +341,11 @@ void ocr_survey::read_tables(StripReader &reader) {
 
 extern "C" {
 
-ocr_survey *ocr_survey_create(const ocr_image *page) {
+ocr_survey *ocr_survey_create(ocr_image *page) {
     ocr_survey *survey = nullptr;
     status_of([&] {
         bool has_light_letters = false;
-        survey = new ocr_survey(flattened(reinterpret_cast<Pix *>(const_cast<ocr_image *>(page)), has_light_letters));
+        survey = new ocr_survey(flattened(page, has_light_letters));
         survey->has_light_letters = has_light_letters;
     });
     return survey;
@@ -362,8 +362,8 @@ ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns) {
 
 void ocr_survey_free(ocr_survey *survey) { delete survey; }
 
-const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables) {
-    return reinterpret_cast<const ocr_image *>(without_tables && survey->rest != nullptr ? survey->rest.get() : survey->flat.get());
+ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables) {
+    return without_tables && survey->rest != nullptr ? survey->rest.get() : survey->flat.get();
 }
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {

@@ -4,6 +4,13 @@
 
 #include <leptonica/allheaders.h>
 
+#ifndef __cplusplus
+
+// In C, `SCOPED PIX *pix` is destroyed at the end of its scope, as a `PixOwner` is.
+#define SCOPED __attribute__((cleanup(pixDestroy)))
+
+#else
+
 #include <memory>
 #include <new>
 
@@ -24,3 +31,5 @@ inline PixOwner owned(Pix *pix) {
 inline l_uint32 *row_of(Pix *pix, int y) { return pixGetData(pix) + static_cast<size_t>(y) * pixGetWpl(pix); }
 
 }  // namespace ocr
+
+#endif
