@@ -6,8 +6,6 @@
 #include <jerror.h>
 #include <leptonica/allheaders.h>
 #include <setjmp.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "CImages.h"
 
@@ -26,16 +24,19 @@ struct examination {
     bool is_luma_complete;
     bool is_luma_scan;
     unsigned row;
-    char *words;
-    size_t capacity;
+    ocr_damage *damage;
 };
 
+// Keeps libjpeg's current message if it is the first.
+static void note_words(j_common_ptr info) {
+    ocr_damage *damage = ((struct examination *)info->err)->damage;
+    _Static_assert(sizeof damage->words >= JMSG_LENGTH_MAX, "the words must hold any message of libjpeg");
+    if (damage->words[0] == 0) info->err->format_message(info, damage->words);
+}
+
 static void give_up(j_common_ptr info) {
-    struct examination *examination = (struct examination *)info->err;
-    char message[JMSG_LENGTH_MAX];
-    info->err->format_message(info, message);
-    if (examination->words[0] == 0) snprintf(examination->words, examination->capacity, "%s", message);
-    longjmp(examination->end, 1);
+    note_words(info);
+    longjmp(((struct examination *)info->err)->end, 1);
 }
 
 // Whether every detail of the brightness was begun before this scan, and whether this scan begins some.
@@ -103,10 +104,7 @@ static void note_message(j_common_ptr info, int level) {
         break;
     default: return;
     }
-    if (examination->words[0] != 0) return;
-    char message[JMSG_LENGTH_MAX];
-    info->err->format_message(info, message);
-    snprintf(examination->words, examination->capacity, "%s", message);
+    note_words(info);
 }
 
 static void lose(ocr_damage *damage, unsigned first, unsigned end) {
@@ -158,12 +156,8 @@ void ocr_jpeg_examine(const uint8_t *bytes, size_t byte_count, ocr_damage *damag
 void ocr_jpeg_examine_part(
     const uint8_t *tables, size_t table_byte_count, const uint8_t *bytes, size_t byte_count, uint64_t pixel_limit,
     ocr_damage *damage) {
-    struct jpeg_decompress_struct decoder;
-    struct examination state;
-    memset(&decoder, 0, sizeof decoder);
-    memset(&state, 0, sizeof state);
-    state.words = damage->words;
-    state.capacity = sizeof damage->words;
+    struct jpeg_decompress_struct decoder = {0};
+    struct examination state = {.damage = damage};
     decoder.err = jpeg_std_error(&state.manager);
     state.manager.error_exit = give_up;
     state.manager.emit_message = note_message;

@@ -70,9 +70,6 @@ void ocr_messages_end(char *buffer, size_t capacity) {
     stderr = usual_stream;
     setMsgSeverity(L_SEVERITY_NONE);
     finish_line();
-    if (capacity > 0) {
-        strncpy(buffer, telling_line, capacity - 1);
-        buffer[capacity - 1] = 0;
-    }
+    snprintf(buffer, capacity, "%s", telling_line);
     pthread_mutex_unlock(&lock);
 }

@@ -55,8 +55,7 @@ static size_t pixel_size(const struct layout *layout) {
 
 // Unpacks the IDAT chunks into `pixels` and gives how many bytes of them are sound.
 static size_t unpack(const uint8_t *bytes, size_t count, uint8_t *pixels, size_t size, ocr_damage *damage) {
-    z_stream stream;
-    memset(&stream, 0, sizeof stream);
+    z_stream stream = {0};
     if (inflateInit(&stream) != Z_OK) return 0;
     const char *words = "the pixels end before the last row";
     int result = Z_OK;

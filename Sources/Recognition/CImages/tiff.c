@@ -140,6 +140,7 @@ ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64
     if (pix != NULL) pixSetInputFormat(pix, IFF_TIFF);
     return pix;
 }
+
 static int resolution_of(TIFF *tiff) {
     float resolution = 0;
     uint16_t unit = RESUNIT_INCH;

@@ -5,21 +5,14 @@
 
 #include <qpdf/QPDFAnnotationObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
-#include <qpdf/QPDFPageDocumentHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <memory>
 #include <set>
 
-using pdf::Box;
-using pdf::Findings;
-using pdf::Image;
-using pdf::follow;
-using pdf::is_opaque;
-using pdf::page_turns;
+using namespace pdf;
 
 namespace {
 
@@ -399,53 +392,39 @@ bool pdf::follow(pdf_contents &contents, int index, bool follows_contents) {
 }
 
 pdf_contents *pdf_contents_open(const uint8_t *bytes, size_t byte_count) {
-    try {
+    return answer_or<pdf_contents *>(nullptr, [&] {
         auto contents = std::make_unique<pdf_contents>();
         contents->document.setSuppressWarnings(true);
         contents->document.processMemoryFile("image", reinterpret_cast<const char *>(bytes), byte_count);
         contents->pages = contents->document.getAllPages();
         contents->is_damaged = contents->document.anyWarnings();
         return contents.release();
-    } catch (...) {
-        return nullptr;
-    }
+    });
 }
 
-void pdf_contents_close(pdf_contents *contents) {
-    try {
-        delete contents;
-    } catch (...) {
-        // Nothing is lost with it.
-    }
-}
+void pdf_contents_close(pdf_contents *contents) { delete contents; }
 
 int pdf_contents_page_count(pdf_contents *contents) { return static_cast<int>(contents->pages.size()); }
 
 bool pdf_contents_is_page(pdf_contents *contents, int index) {
-    try {
-        return contents->pages.at(static_cast<size_t>(index)).isDictionary();
-    } catch (...) {
-        return false;
-    }
+    return answer_or(false, [&] { return contents->pages.at(static_cast<size_t>(index)).isDictionary(); });
 }
 
 bool pdf_contents_may_have_text(pdf_contents *contents, int index) {
-    try {
+    return answer_or(true, [&] {
         QPDFPageObjectHelper page(contents->pages.at(static_cast<size_t>(index)));
         auto resources = page.getAttribute("/Resources", false);
         if (!resources.isDictionary() || page.getObjectHandle().hasKey("/Annots")) return true;
         auto fonts = resources.getKey("/Font");
         return (fonts.isDictionary() && !fonts.getKeys().empty()) || !page.getFormXObjects().empty();
-    } catch (...) {
-        return true;
-    }
+    });
 }
 
 bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents, pdf_look *look) {
     *look = pdf_look{};
     look->user_unit = 1;
     if (index < 0 || static_cast<size_t>(index) >= contents->pages.size()) return false;
-    try {
+    return answer_or(false, [&] {
         auto page = contents->pages[static_cast<size_t>(index)];
         look->user_unit = unit_of(page);
         if (!follow(*contents, index, follows_contents)) return false;
@@ -480,7 +459,5 @@ bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents,
             look->image_bottom = shown.top;
         }
         return true;
-    } catch (...) {
-        return false;
-    }
+    });
 }

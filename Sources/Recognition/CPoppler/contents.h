@@ -93,22 +93,22 @@ struct Findings {
 // Whether an entry stands for nothing out of the ordinary: it is missing, or has the value that it would have then.
 inline bool is_unset(QPDFObjectHandle dictionary, const char *key) { return dictionary.getKey(key).isNull(); }
 
+inline bool is_true(QPDFObjectHandle value) { return value.isBool() && value.getBoolValue(); }
+
 inline bool is_opaque(QPDFObjectHandle image) {
     auto dictionary = image.getDict();
-    auto stencil = dictionary.getKey("/ImageMask");
     return is_unset(dictionary, "/SMask") && is_unset(dictionary, "/Mask")
-           && !(stencil.isBool() && stencil.getBoolValue()) && is_unset(dictionary, "/SMaskInData");
+           && !is_true(dictionary.getKey("/ImageMask")) && is_unset(dictionary, "/SMaskInData");
 }
 
-// An image of a document as a file of its own, JPEG, JPEG 2000 or TIFF; "" where it has no such form. `words` says what cannot
-// be unpacked. Throws what qpdf throws.
-std::string picture(QPDFObjectHandle image, size_t pixel_limit, std::string &words);
-
-// Whether an image is damaged in a way that poppler does not tell, as far as can be seen quickly.
-bool is_doubtful(QPDFObjectHandle image);
-
-// Whether the bytes of an image are a JPEG file.
-bool is_jpeg(QPDFObjectHandle image);
+// The result of `body`, or `fallback` if it throws, as qpdf does at damage.
+template <typename Result, typename Body> Result answer_or(Result fallback, const Body &body) {
+    try {
+        return body();
+    } catch (...) {
+        return fallback;
+    }
+}
 
 // Follows a page, from 0, into `contents.findings`, or remembers what was found; false where it has too many operators.
 // Throws what qpdf throws.

@@ -14,8 +14,6 @@ namespace {
 // Of all values on a page.
 constexpr size_t value_byte_limit = 4 << 20;
 
-bool is_true(Object value) { return value.isBool() && value.getBoolValue(); }
-
 Object first_of(Object value) { return value.isArray() && value.getArrayNItems() > 0 ? value.getArrayItem(0) : value; }
 
 std::string text_of(Object value) {
@@ -30,7 +28,7 @@ std::string text_of(Object value) {
 std::string shown_value(Object annotation) {
     Object flags = annotation.getKey("/F"), look = annotation.getKey("/MK");
     if (flags.isInteger() && (flags.getIntValue() & (an_hidden | an_no_view)) != 0) return "";
-    const bool has_caption = annotation.isDictionaryOfType("", "/FreeText") || is_true(annotation.getKey("/Cap"));
+    const bool has_caption = annotation.isDictionaryOfType("", "/FreeText") || pdf::is_true(annotation.getKey("/Cap"));
     if (has_caption && !annotation.hasKey("/AP")) return text_of(annotation.getKey("/Contents"));
     if (!annotation.isDictionaryOfType("", "/Widget")) return "";
     QPDFFormFieldObjectHelper field(annotation);

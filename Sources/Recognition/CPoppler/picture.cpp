@@ -5,7 +5,6 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -25,6 +24,16 @@ constexpr size_t tiff_head = 8;
 // The parts of a TIFF of one page, little-endian.
 class TIFFWriter {
   public:
+    // With the tags that every page has. `depths` has the bits of each sample of a pixel.
+    TIFFWriter(uint32_t width, uint32_t height, const std::vector<uint32_t> &depths, uint32_t compression, uint32_t photometric) {
+        add(256, 4, {width});
+        add(257, 4, {height});
+        add(258, 3, depths);
+        add(259, 3, {compression});
+        add(262, 3, {photometric});
+        add(277, 3, {static_cast<uint32_t>(depths.size())});
+    }
+
     void add(uint16_t tag, uint16_t type, std::vector<uint32_t> values) { entries.push_back({tag, type, std::move(values)}); }
 
     // The file around `tiff_head` bytes and the pixels behind them, in strips of `strip_size` bytes, whose tags are added here.
@@ -146,11 +155,6 @@ uint32_t size_of(QPDFObjectHandle dictionary, const char *key) {
     return number > 0 && number < 1 << 20 ? static_cast<uint32_t>(number) : 0;
 }
 
-void describe(TIFFWriter &writer, uint32_t width, uint32_t height) {
-    writer.add(256, 4, {width});
-    writer.add(257, 4, {height});
-}
-
 std::string raw_bytes(QPDFObjectHandle image) {
     auto buffer = image.getRawStreamData();
     return std::string(reinterpret_cast<const char *>(buffer->getBuffer()), buffer->getSize());
@@ -161,15 +165,10 @@ std::string fax(QPDFObjectHandle image, QPDFObjectHandle parameters, Order order
     auto kind = parameters.getKey("/K"), aligned = parameters.getKey("/EncodedByteAlign");
     auto columns = parameters.getKey("/Columns"), black = parameters.getKey("/BlackIs1");
     // Only group 4 is written in one way.
-    if (!kind.isInteger() || kind.getIntValue() >= 0 || (aligned.isBool() && aligned.getBoolValue())) return "";
+    if (!kind.isInteger() || kind.getIntValue() >= 0 || pdf::is_true(aligned)) return "";
     if ((columns.isInteger() ? columns.getIntValue() : 1728) != width || order == Order::other) return "";
-    const bool is_inverted = (black.isBool() && black.getBoolValue()) != (order == Order::inverted);
-    TIFFWriter writer;
-    describe(writer, width, height);
-    writer.add(258, 3, {1});
-    writer.add(259, 3, {4});
-    writer.add(262, 3, {is_inverted ? 1u : 0u});
-    writer.add(277, 3, {1});
+    const bool is_inverted = pdf::is_true(black) != (order == Order::inverted);
+    TIFFWriter writer(width, height, {1}, 4, is_inverted ? 1 : 0);
     writer.add(278, 4, {height});
     const std::string bytes = std::string(tiff_head, '\0') + raw_bytes(image);
     return writer.file(bytes, bytes.size());
@@ -283,14 +282,9 @@ std::string plain(
     if (depth == 16) {
         for (size_t index = tiff_head; index + 1 < pixels.size(); index += 2) std::swap(pixels[index], pixels[index + 1]);
     }
-    TIFFWriter writer;
-    describe(writer, width, height);
-    std::vector<uint32_t> depths(colours.count, depth);
-    writer.add(258, 3, depths);
-    writer.add(259, 3, {1});
     const bool has_palette = !colours.palette.empty();
-    writer.add(262, 3, {has_palette ? 3u : colours.count == 3 ? 2u : order == Order::inverted ? 0u : 1u});
-    writer.add(277, 3, {static_cast<uint32_t>(colours.count)});
+    const uint32_t photometric = has_palette ? 3 : colours.count == 3 ? 2 : order == Order::inverted ? 0 : 1;
+    TIFFWriter writer(width, height, std::vector<uint32_t>(colours.count, depth), 1, photometric);
     const uint32_t strip_rows = 16;
     writer.add(278, 4, {strip_rows});
     writer.strip_count = (height + strip_rows - 1) / strip_rows;
@@ -306,15 +300,15 @@ std::string plain(
     return writer.file(std::move(pixels), row * strip_rows);
 }
 
-} // namespace
-
-bool pdf::is_jpeg(QPDFObjectHandle image) {
+// Whether the bytes of an image are a JPEG file.
+bool is_jpeg(QPDFObjectHandle image) {
     auto filter = image.getDict().getKey("/Filter");
     if (filter.isArray() && filter.getArrayNItems() == 1) filter = filter.getArrayItem(0);
     return filter.isNameAndEquals("/DCTDecode") || filter.isNameAndEquals("/DCT");
 }
 
-bool pdf::is_doubtful(QPDFObjectHandle image) {
+// Whether an image is damaged in a way that poppler does not tell, as far as can be seen quickly.
+bool is_doubtful(QPDFObjectHandle image) {
     if (is_jpeg(image)) {
         const std::string bytes = raw_bytes(image);
         const size_t end = bytes.rfind("\xFF\xD9");
@@ -329,7 +323,9 @@ bool pdf::is_doubtful(QPDFObjectHandle image) {
     return !words.empty();
 }
 
-std::string pdf::picture(QPDFObjectHandle image, size_t pixel_limit, std::string &words) {
+// An image of a document as a file of its own, JPEG, JPEG 2000 or TIFF; "" where it has no such form. `words` says what cannot
+// be unpacked. Throws what qpdf throws.
+std::string picture(QPDFObjectHandle image, size_t pixel_limit, std::string &words) {
     auto dictionary = image.getDict();
     const uint32_t width = size_of(dictionary, "/Width"), height = size_of(dictionary, "/Height");
     if (width == 0 || height == 0 || static_cast<size_t>(width) * height > pixel_limit) return "";
@@ -346,7 +342,7 @@ std::string pdf::picture(QPDFObjectHandle image, size_t pixel_limit, std::string
         const bool has_own = dictionary.getKey("/ColorSpace").isNull();
         return order == Order::usual && (has_own || (colours.count > 0 && colours.palette.empty())) ? raw_bytes(image) : "";
     }
-    if (name == "/DCTDecode" || name == "/DCT") {
+    if (is_jpeg(image)) {
         return order == Order::usual && colours.count > 0 && colours.palette.empty() ? raw_bytes(image) : "";
     }
     if (name == "/CCITTFaxDecode" || name == "/CCF") {
@@ -355,44 +351,36 @@ std::string pdf::picture(QPDFObjectHandle image, size_t pixel_limit, std::string
     return plain(image, colours, order, width, height, words);
 }
 
+// An image of a page, both from 0; null if there is none. Throws what qpdf throws.
+const pdf::Image *image_at(pdf_contents &contents, size_t page_index, size_t image_index) {
+    if (page_index >= contents.pages.size() || !pdf::follow(contents, static_cast<int>(page_index))) return nullptr;
+    return image_index < contents.findings.images.size() ? &contents.findings.images[image_index] : nullptr;
+}
+
+} // namespace
+
 bool pdf_contents_image(
     pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful, bool *is_jpeg) {
-    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return false;
-    try {
-        if (!pdf::follow(*contents, page_index) || image_index < 0
-            || static_cast<size_t>(image_index) >= contents->findings.images.size()) {
-            return false;
-        }
-        const pdf::Image &image = contents->findings.images[static_cast<size_t>(image_index)];
+    return pdf::answer_or(false, [&] {
+        const pdf::Image *image = image_at(*contents, page_index, image_index);
+        if (image == nullptr) return false;
         const pdf::Box &sheet = contents->findings.sheet;
-        *share = sheet.area() > 0 ? image.box.common(sheet).area() / sheet.area() : 0;
-        *is_doubtful = pdf::is_doubtful(image.object);
-        *is_jpeg = pdf::is_jpeg(image.object);
+        *share = sheet.area() > 0 ? image->box.common(sheet).area() / sheet.area() : 0;
+        *is_doubtful = ::is_doubtful(image->object);
+        *is_jpeg = ::is_jpeg(image->object);
         return true;
-    } catch (...) {
-        return false;
-    }
+    });
 }
 
 const uint8_t *pdf_contents_picture(
     pdf_contents *contents, int page_index, int image_index, size_t pixel_limit, size_t *byte_count, char *words,
     size_t capacity) {
-    *byte_count = 0;
-    if (capacity > 0) words[0] = 0;
-    if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return nullptr;
-    try {
-        if (!pdf::follow(*contents, page_index)) return nullptr;
-        const auto &images = contents->findings.images;
-        if (image_index < 0 || static_cast<size_t>(image_index) >= images.size()) return nullptr;
-        const pdf::Image &image = images[static_cast<size_t>(image_index)];
-        std::string said;
-        contents->file.clear();
-        contents->file = pdf::picture(image.object, pixel_limit, said);
-        if (capacity > 0) std::snprintf(words, capacity, "%s", said.c_str());
-        if (contents->file.empty()) return nullptr;
-        *byte_count = contents->file.size();
-        return reinterpret_cast<const uint8_t *>(contents->file.data());
-    } catch (...) {
-        return nullptr;
-    }
+    std::string said;
+    contents->file = pdf::answer_or(std::string(), [&] {
+        const pdf::Image *image = image_at(*contents, page_index, image_index);
+        return image != nullptr ? picture(image->object, pixel_limit, said) : "";
+    });
+    std::snprintf(words, capacity, "%s", said.c_str());
+    *byte_count = contents->file.size();
+    return contents->file.empty() ? nullptr : reinterpret_cast<const uint8_t *>(contents->file.data());
 }

@@ -4,7 +4,6 @@
 #include "conformance.h"
 
 #include <qpdf/QPDFEmbeddedFileDocumentHelper.hh>
-#include <qpdf/QPDFFormFieldObjectHelper.hh>
 
 #include <cstdio>
 
@@ -40,30 +39,22 @@ int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacit
 }
 
 bool pdf_contents_is_portfolio(pdf_contents *contents) {
-    try {
-        return contents->document.getRoot().getKey("/Collection").isDictionary();
-    } catch (...) {
-        return false;
-    }
+    return pdf::answer_or(false, [&] { return contents->document.getRoot().getKey("/Collection").isDictionary(); });
 }
 
 bool pdf_contents_has_bookmarks(pdf_contents *contents) {
-    try {
+    return pdf::answer_or(false, [&] {
         auto outline = contents->document.getRoot().getKey("/Outlines");
         return outline.isDictionary() && outline.getKey("/First").isDictionary();
-    } catch (...) {
-        return false;
-    }
+    });
 }
 
 pdf_xfa pdf_contents_xfa(pdf_contents *contents) {
-    try {
+    return pdf::answer_or(PDF_XFA_NONE, [&] {
         auto root = contents->document.getRoot(), form = root.getKey("/AcroForm"), needs = root.getKey("/NeedsRendering");
         if (!form.isDictionary() || form.getKey("/XFA").isNull()) return PDF_XFA_NONE;
-        return needs.isBool() && needs.getBoolValue() ? PDF_XFA_DYNAMIC : PDF_XFA_STATIC;
-    } catch (...) {
-        return PDF_XFA_NONE;
-    }
+        return pdf::is_true(needs) ? PDF_XFA_DYNAMIC : PDF_XFA_STATIC;
+    });
 }
 
 bool pdf_contents_is_signed(pdf_contents *contents) {
