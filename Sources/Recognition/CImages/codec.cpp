@@ -2,23 +2,9 @@
 
 #include "codec.h"
 
-#include <cstdio>
+#include "images/guarded.h"
 
-namespace {
-
-// The result of `body`; null, and why in `error`, if it throws.
-template <typename Body> auto guarded(char *error, size_t capacity, const Body &body) -> decltype(body()) {
-    try {
-        return body();
-    } catch (const std::exception &exception) {
-        std::snprintf(error, capacity, "%s", exception.what());
-    } catch (...) {
-        std::snprintf(error, capacity, "the file is damaged");
-    }
-    return {};
-}
-
-}  // namespace
+using ocr::guarded;
 
 Pix *ocr::from_rgba(PixOwner page) {
     pixEndianByteSwap(page.get());
@@ -29,7 +15,7 @@ Pix *ocr::from_rgba(PixOwner page) {
 extern "C" {
 
 bool ocr_codec_load(ocr_codec codec) {
-    return guarded(nullptr, 0, [&] {
+    return guarded([&] {
         if (codec == OCR_CODEC_JPEG_XL) return ocr::jpeg_xl_library().is_loaded();
         return (codec == OCR_CODEC_HEIF ? ocr::heif_library() : ocr::djvu_library()).is_loaded();
     });
@@ -37,7 +23,7 @@ bool ocr_codec_load(ocr_codec codec) {
 
 ocr_coded *ocr_coded_open(ocr_codec codec, const uint8_t *bytes, size_t byte_count, char *error, size_t capacity) {
     const auto open = codec == OCR_CODEC_JPEG_XL ? ocr::open_jpeg_xl : codec == OCR_CODEC_HEIF ? ocr::open_heif : ocr::open_djvu;
-    return guarded(error, capacity, [&] { return open(bytes, byte_count).release(); });
+    return guarded([&] { return open(bytes, byte_count).release(); }, error, capacity, "the file is damaged");
 }
 
 void ocr_coded_close(ocr_coded *file) { delete file; }
@@ -47,11 +33,11 @@ int ocr_coded_page_count(const ocr_coded *file) { return file->page_count; }
 bool ocr_coded_has_more_frames(const ocr_coded *file) { return file->has_more_frames; }
 
 bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height) {
-    return guarded(nullptr, 0, [&] { return file->size(index, *width, *height), true; });
+    return guarded([&] { return file->size(index, *width, *height), true; });
 }
 
 ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity) {
-    return guarded(error, capacity, [&] { return file->decode(index); });
+    return guarded([&] { return file->decode(index); }, error, capacity, "the file is damaged");
 }
 
 }  // extern "C"

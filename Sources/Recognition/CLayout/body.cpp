@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <new>
 #include <vector>
 
 #include "CLayout.h"
+#include "images/guarded.h"
 #include "layout/rows.h"
 #include "measures.h"
 
@@ -159,7 +159,7 @@ struct ocr_body {
 extern "C" {
 
 ocr_body *ocr_body_create(ocr_image *page) {
-    try {
+    return guarded([&] {
         auto body = std::make_unique<ocr_body>();
         const auto [shorter, longer] = std::minmax({pixGetWidth(page), pixGetHeight(page)});
         // By the area: a long strip, such as a column or a receipt, has letters no larger than a page of its width.
@@ -172,9 +172,7 @@ ocr_body *ocr_body_create(ocr_image *page) {
             body->lines[axis] = sampled(lines);
         }
         return body.release();
-    } catch (...) {
-        return nullptr;
-    }
+    });
 }
 
 void ocr_body_free(ocr_body *body) { delete body; }

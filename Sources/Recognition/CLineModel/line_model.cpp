@@ -13,6 +13,8 @@
 #include <sstream>
 #include <stdexcept>
 
+#include "images/guarded.h"
+
 #ifdef __SSE__
 #include <xmmintrin.h>
 #endif
@@ -288,12 +290,7 @@ const char *ocr_line_runtime_version(void) { return runtime.version; }
 
 ocr_line_model *ocr_line_model_create(
     const uint8_t *bytes, size_t byte_count, const char *characters, bool is_detector, char *error, size_t capacity) {
-    try {
-        return create(bytes, byte_count, characters, is_detector).release();
-    } catch (const std::exception &exception) {
-        std::snprintf(error, capacity, "%s", exception.what());
-        return nullptr;
-    }
+    return ocr::guarded([&] { return create(bytes, byte_count, characters, is_detector).release(); }, error, capacity);
 }
 
 void ocr_line_model_free(ocr_line_model *model) { delete model; }

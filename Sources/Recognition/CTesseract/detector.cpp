@@ -26,8 +26,7 @@ const int greatest_side = 5000;
 extern "C" {
 
 ocr_detector *ocr_detector_create(const char *directory, char *error, size_t capacity) {
-    ocr_detector *created = nullptr;
-    ocr::succeeds([&] {
+    return ocr::guarded([&] {
         auto detector = std::make_unique<ocr_detector>();
         const std::vector<std::string> names = {"debug_file"};
         const std::vector<std::string> values = {"/dev/null"};
@@ -38,9 +37,8 @@ ocr_detector *ocr_detector_create(const char *directory, char *error, size_t cap
         }
         detector->api.SetVariable("debug_file", "/dev/null");
         setMsgSeverity(L_SEVERITY_NONE);
-        created = detector.release();
+        return detector.release();
     }, error, capacity);
-    return created;
 }
 
 void ocr_detector_free(ocr_detector *detector) { delete detector; }
@@ -49,7 +47,7 @@ bool ocr_detector_look(ocr_detector *detector, ocr_image *image, int letter_limi
     *orientation = ocr_orientation{};
     // In grey: of some palettes the detector sees nothing.
     const ocr::PixOwner grey(ocr_image_reduced(image, greatest_side));
-    return grey != nullptr && ocr::succeeds([&] {
+    return grey != nullptr && ocr::guarded([&] {
         tesseract::TessBaseAPI &api = detector->api;
         api.SetPageSegMode(tesseract::PSM_AUTO_OSD);
         // It stops at five times this number.
@@ -66,6 +64,7 @@ bool ocr_detector_look(ocr_detector *detector, ocr_image *image, int letter_limi
             std::snprintf(orientation->script, sizeof orientation->script, "%s", script != nullptr ? script : "");
         }
         api.Clear();
+        return true;
     });
 }
 

@@ -10,7 +10,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <exception>
 #include <memory>
 #include <new>
 #include <stdexcept>
@@ -223,8 +222,7 @@ const char *ocr_tesseract_version(void) { return tesseract::TessBaseAPI::Version
 
 ocr_engine *ocr_engine_create(
     const char *directory, const char *languages, const char *words, const char *patterns, char *error, size_t capacity) {
-    ocr_engine *created = nullptr;
-    ocr::succeeds([&] {
+    return ocr::guarded([&] {
         auto engine = std::make_unique<ocr_engine>();
         // Given as a variable of Init, or the messages of loading would still be printed.
         std::vector<std::string> names = {"debug_file"};
@@ -239,14 +237,13 @@ ocr_engine *ocr_engine_create(
         engine->api.ReadConfigFile(no_such_file);
         engine->model_mode = engine->api.GetPageSegMode();
         setMsgSeverity(L_SEVERITY_NONE);
-        created = engine.release();
+        return engine.release();
     }, error, capacity);
-    return created;
 }
 
 void ocr_open_debug_output(void) {
     // After a failure the first engine opens it, if it may.
-    ocr::succeeds([] {
+    ocr::guarded([] {
         tesseract::TessBaseAPI api;
         api.SetVariable("debug_file", "/dev/null");
         // The complaint about the missing file is the first message.
@@ -265,7 +262,7 @@ bool ocr_engine_has_character(const ocr_engine *engine, const char *character) {
 void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacity) {
     if (capacity > 0) buffer[0] = 0;
     // Left empty after a failure.
-    ocr::succeeds([&] {
+    ocr::guarded([&] {
         std::vector<std::string> names;
         engine->api.GetLoadedLanguagesAsVector(&names);
         std::string joined;

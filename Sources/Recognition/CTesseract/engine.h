@@ -6,12 +6,12 @@
 #include <tesseract/ocrclass.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <ctime>
 #include <new>
 #include <stdexcept>
 
 #include "CTesseract.h"
+#include "images/guarded.h"
 
 struct ocr_engine {
     tesseract::TessBaseAPI api;
@@ -54,19 +54,6 @@ private:
 // Clears whatever a job before may have left behind: variables stick to a handle, and so do learnt words.
 void prepare(tesseract::TessBaseAPI &api, int resolution, tesseract::PageSegMode mode, bool has_local_thresholds = false);
 
-// Runs `body`. False, with a text in `error`, if it throws.
-template <typename Body> bool succeeds(const Body &body, char *error = nullptr, size_t capacity = 0) {
-    try {
-        body();
-        return true;
-    } catch (const std::exception &exception) {
-        std::snprintf(error, capacity, "%s", exception.what());
-    } catch (...) {
-        std::snprintf(error, capacity, "unknown exception");
-    }
-    return false;
-}
-
 // Runs `body` and turns what it throws into a status, with a text in `error`.
 template <typename Body> ocr_status status_of(const Body &body, char *error = nullptr, size_t capacity = 0) {
     try {
@@ -78,7 +65,7 @@ template <typename Body> ocr_status status_of(const Body &body, char *error = nu
         return OCR_STATUS_OUT_OF_MEMORY;
     } catch (...) {
         // For the text of the same exception.
-        succeeds([] { throw; }, error, capacity);
+        guarded([] { throw; }, error, capacity);
         return OCR_STATUS_FAILED;
     }
 }

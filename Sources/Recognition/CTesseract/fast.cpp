@@ -1,8 +1,6 @@
 // The fast engine, for those who know no C++. No exception leaves this file.
 
-#include <cstdio>
 #include <cstring>
-#include <exception>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -12,24 +10,17 @@
 #include "fast_engine.h"
 #include "self_test.h"
 
+using ocr::guarded;
+
 namespace {
 
 // Empty: all is well.
 template <typename Body>
 bool is_done(Body body, char *reason, size_t capacity) {
-    return ocr::succeeds([&] {
+    return guarded([&] {
         if (const std::string text = body(); !text.empty()) throw std::runtime_error(text);
+        return true;
     }, reason, capacity);
-}
-
-// False or null after an exception.
-template <typename Body>
-auto attempt(Body body) -> decltype(body()) {
-    try {
-        return body();
-    } catch (...) {
-        return {};
-    }
 }
 
 fast::SelfTest self_test(const char *directory, const char *languages) {
@@ -50,23 +41,23 @@ bool ocr_fast_engine_start(ocr_engine *engine, char *reason, size_t capacity) {
 }
 
 char *ocr_fast_engine_record(const char *directory, const char *languages) {
-    return attempt([&] { return strdup(self_test(directory, languages).record().c_str()); });
+    return guarded([&] { return strdup(self_test(directory, languages).record().c_str()); });
 }
 
 bool ocr_fast_engine_resume(const char *directory, const char *languages, const char *records) {
-    return attempt([&] { return self_test(directory, languages).resume(records); });
+    return guarded([&] { return self_test(directory, languages).resume(records); });
 }
 
 char *ocr_fast_engine_cached_self_tests(void) {
-    return attempt([] { return strdup(fast::cached_self_tests().c_str()); });
+    return guarded([] { return strdup(fast::cached_self_tests().c_str()); });
 }
 
 void ocr_fast_engine_cache_self_test(const char *record) {
-    attempt([&] { return fast::cache_self_test(record); });
+    guarded([&] { return fast::cache_self_test(record); });
 }
 
 bool ocr_fast_engine_is_verified(const char *name, const char *value) {
-    return attempt([&] {
+    return guarded([&] {
         tesseract::TessBaseAPI api;
         // Creates the object that has the variables, and loads nothing.
         api.SetPageSegMode(tesseract::PSM_AUTO);

@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "CTesseract.h"
+#include "images/guarded.h"
 
 namespace {
 
@@ -78,7 +79,7 @@ FILE *fopen(const char *path, const char *mode) {
 }
 
 bool ocr_is_variable(const char *name, const char *value) {
-    try {
+    return ocr::guarded([&] {
         tesseract::TessBaseAPI api;
         // Creates the object that has the variables, and loads nothing.
         api.SetPageSegMode(tesseract::PSM_AUTO);
@@ -91,9 +92,7 @@ bool ocr_is_variable(const char *name, const char *value) {
         // Tesseract reads only the first character, and would ignore a second assignment behind it.
         if (api.GetBoolVariable(name, &flag)) return *value != 0 && std::strchr("01TtFfYyNn", *value) != nullptr && std::strchr(value, '=') == nullptr;
         return api.GetStringVariable(name) != nullptr;
-    } catch (...) {
-        return false;
-    }
+    });
 }
 
 }  // extern "C"

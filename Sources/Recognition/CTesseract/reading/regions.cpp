@@ -69,9 +69,7 @@ bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t coun
 }
 
 ocr_survey *ocr_survey_dewarped(const ocr_survey *survey, const ocr_curl *columns) {
-    ocr_survey *straight = nullptr;
-    status_of([&] { straight = new ocr_survey(dewarped(survey->flat.get(), columns)); });
-    return straight;
+    return guarded([&] { return new ocr_survey(dewarped(survey->flat.get(), columns)); });
 }
 
 ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column) {

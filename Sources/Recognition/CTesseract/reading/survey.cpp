@@ -224,7 +224,8 @@ Block read_table(const Table &table, Pix *grey, const Ink &ink, StripReader &rea
 
 }  // namespace
 
-ocr_survey::ocr_survey(PixOwner page) : flat(std::move(page)), ink(ink_of(flat.get())) {
+ocr_survey::ocr_survey(PixOwner page, bool has_light_letters)
+    : flat(std::move(page)), ink(ink_of(flat.get())), has_light_letters(has_light_letters) {
     if (!ink.is_sideways) cross_lines = take_cross_lines(ink.pieces, ink.size);
 }
 
@@ -342,22 +343,15 @@ void ocr_survey::read_tables(StripReader &reader) {
 extern "C" {
 
 ocr_survey *ocr_survey_create(ocr_image *page) {
-    ocr_survey *survey = nullptr;
-    status_of([&] {
+    return guarded([&] {
         bool has_light_letters = false;
-        survey = new ocr_survey(flattened(page, has_light_letters));
-        survey->has_light_letters = has_light_letters;
+        PixOwner flat = flattened(page, has_light_letters);
+        return new ocr_survey(std::move(flat), has_light_letters);
     });
-    return survey;
 }
 
 ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns) {
-    ocr_survey *turned = nullptr;
-    status_of([&] {
-        turned = new ocr_survey(owned(pixRotateOrth(survey->flat.get(), quarter_turns)));
-        turned->has_light_letters = survey->has_light_letters;
-    });
-    return turned;
+    return guarded([&] { return new ocr_survey(owned(pixRotateOrth(survey->flat.get(), quarter_turns)), survey->has_light_letters); });
 }
 
 void ocr_survey_free(ocr_survey *survey) { delete survey; }

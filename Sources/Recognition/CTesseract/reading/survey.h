@@ -9,12 +9,12 @@
 
 struct ocr_survey {
     // Throws std::bad_alloc, as the other functions do.
-    explicit ocr_survey(ocr::PixOwner flat);
+    explicit ocr_survey(ocr::PixOwner flat, bool has_light_letters = false);
 
     ocr::PixOwner flat;
     ocr::Ink ink;
     // See `flattened`.
-    bool has_light_letters = false;
+    bool has_light_letters;
     // Lines that run up or down the page. Their pieces are no longer in `ink`.
     std::vector<ocr::Area> cross_lines;
     // Empty for a page that is not set in columns.
