@@ -183,8 +183,7 @@ ocr_image *ocr_body_line(const ocr_body *body, ocr_image *image, int quarter_tur
     const std::vector<Area> &lines = body->lines[quarter_turns % 2];
     if (index < 0 || static_cast<size_t>(index) >= lines.size()) return nullptr;
     const Area &line = lines[index];
-    const double margin = std::ceil(few * line.height());
-    Area area = {line.left - margin, line.top - margin, line.right + margin, line.bottom + margin};
+    Area area = line.grown(std::ceil(few * line.height()));
     if (quarter_turns % 2 != 0) area = area.transposed();
     const auto on_page = [&](double length) { return static_cast<int>(length) * body->factor; };
     Box *box = boxCreate(on_page(area.left), on_page(area.top), on_page(area.width()), on_page(area.height()));

@@ -135,7 +135,7 @@ bool has_handwriting(const Rest &rest) {
 bool has_print(Rest rest) {
     int count = letter_count(rest.pieces, rest.word_height);
     // The body of a page may be sideways beside an upright running head.
-    for (Rectangle &piece : rest.pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
+    for (Rectangle &piece : rest.pieces) piece = piece.transposed();
     count = std::max(count, letter_count(rest.pieces, rest.word_height));
     return count >= least_letter_count && count >= least_share * rest.letter_count;
 }

@@ -35,8 +35,7 @@ std::vector<Word> with_separate_boxes(std::vector<Word> words) {
 }  // namespace
 
 Snippet Snippet::of(const Phrase &phrase, double size, const Ink &ink) {
-    const double margin = 1 + size / 20;
-    const Area area{phrase.left - margin, phrase.top - margin, phrase.right + margin, phrase.bottom + margin};
+    const Area area = phrase.grown(1 + size / 20);
     return {Band::of(area, ink), phrase.baseline() - area.top, size};
 }
 

@@ -54,8 +54,6 @@ void whiten(Pix *pix, Pix *mask) {
     }
 }
 
-Rectangle grown(const Rectangle &box, int margin) { return {box.left - margin, box.top - margin, box.right + margin, box.bottom + margin}; }
-
 // Whitens a level area in narrow columns, each of which is nearly upright on the page.
 void whiten(Pix *pix, const Area &area, const Ink &ink) {
     const Band band = Band::of(area, ink);
@@ -69,8 +67,7 @@ void whiten(Pix *pix, const Area &area, const Ink &ink) {
 // The pixels of the rules in and around tables. Tesseract needs the others to find the columns and sections of the page.
 PixOwner rules_around(const std::vector<Area> &tables, const Ink &ink) {
     PixOwner others = owned(pixCopy(nullptr, ink.rule_pixels.get()));
-    const double margin = rule_reach * ink.size;
-    for (const Area &area : tables) whiten(others.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
+    for (const Area &area : tables) whiten(others.get(), area.grown(rule_reach * ink.size), ink);
     pixXor(others.get(), others.get(), ink.rule_pixels.get());
     return others;
 }
@@ -289,8 +286,7 @@ std::pair<double, double> ocr_survey::sample(StripReader &reader) {
         Sureness result;
         double digits = 1, letters = 0;
         for (const Phrase *cell : cells) {
-            const Area area{cell->left - 1, cell->top - 1, cell->right + 1, cell->bottom + 1};
-            const std::vector<Word> words = reader.read(grey(), {Snippet::turned(area, quarter_turns, ink)})[0].words;
+            const std::vector<Word> words = reader.read(grey(), {Snippet::turned(cell->grown(1), quarter_turns, ink)})[0].words;
             result.add(words);
             for (const char32_t code : decoded(joined(words))) {
                 digits += code >= '0' && code <= '9' ? 1 : 0;
@@ -309,7 +305,7 @@ void ocr_survey::read_tables(StripReader &reader) {
     PixOwner bare = owned(pixCopy(nullptr, grey()));
     if (ink.rule_pixels != nullptr) whiten(bare.get(), ink.rule_pixels.get());
     for (const Table &table : found) {
-        for (const Piece &filler : table.fillers) whiten(bare.get(), grown(filler.box, 1));
+        for (const Piece &filler : table.fillers) whiten(bare.get(), filler.box.grown(1));
     }
     std::vector<Block> blocks;
     for (const Table &table : found) blocks.push_back(read_table(table, bare.get(), ink, reader));
@@ -325,9 +321,8 @@ void ocr_survey::read_tables(StripReader &reader) {
         text.tidy();
         if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, !regions.labels.empty(), has_dense_table ? dense_confidence : table_confidence)) continue;
         if (rest == nullptr) rest = owned(pixCopy(nullptr, flat.get()));
-        const double margin = 0.2 * ink.size;
-        whiten(rest.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
-        for (const Piece &filler : table.fillers) whiten(rest.get(), grown(filler.box, 2));
+        whiten(rest.get(), area.grown(0.2 * ink.size), ink);
+        for (const Piece &filler : table.fillers) whiten(rest.get(), filler.box.grown(2));
         tables.push_back(std::move(text.blocks[0]));
         table_areas.push_back(area);
     }

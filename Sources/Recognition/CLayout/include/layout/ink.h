@@ -11,18 +11,7 @@
 namespace ocr {
 
 // A rectangle in level coordinates: those of the page after its skew has been removed.
-struct Area {
-    double left = 0, top = 0, right = 0, bottom = 0;
-
-    double width() const { return right - left; }
-    double height() const { return bottom - top; }
-    Point middle() const { return {(left + right) / 2, (top + bottom) / 2}; }
-    Area united(const Area &other) const {
-        return {std::min(left, other.left), std::min(top, other.top), std::max(right, other.right), std::max(bottom, other.bottom)};
-    }
-    bool contains(Point point) const { return point.x >= left && point.x <= right && point.y >= top && point.y <= bottom; }
-    Area transposed() const { return {top, left, bottom, right}; }
-};
+using Area = Bounds<double>;
 
 // A connected component.
 struct Piece : Area {
