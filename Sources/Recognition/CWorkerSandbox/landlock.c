@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/types.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -32,12 +31,6 @@ enum {
 #define ACCESS_MAKE_FILE (1ULL << 8)
 #define ACCESS_TRUNCATE (1ULL << 14)
 
-struct ruleset_attributes {
-    __u64 handled_access_fs;
-    __u64 handled_access_net;
-    __u64 scoped;
-};
-
 struct path_beneath_attributes {
     __u64 allowed_access;
     __s32 parent_descriptor;
@@ -49,22 +42,15 @@ static int create_ruleset(const uint64_t attributes[], size_t size) {
 }
 
 static int create_ruleset_of_abi(int32_t version, worker_landlock_creator create) {
-    struct ruleset_attributes attributes = {0};
-    size_t size = sizeof(__u64);
-    attributes.handled_access_fs = (1ULL << 13) - 1;              // ABI 1: execute, read, write, remove, make
-    if (version >= 2) attributes.handled_access_fs |= 1ULL << 13; // refer
-    if (version >= 3) attributes.handled_access_fs |= 1ULL << 14; // truncate
-    if (version >= 4) {
-        attributes.handled_access_net = 3; // TCP bind and connect
-        size = 2 * sizeof(__u64);
-    }
-    if (version >= 5) attributes.handled_access_fs |= 1ULL << 15; // ioctl on devices
-    if (version >= 6) {
-        attributes.scoped = 3; // abstract Unix sockets and signals outside of the sandbox
-        size = 3 * sizeof(__u64);
-    }
-    const uint64_t fields[] = {attributes.handled_access_fs, attributes.handled_access_net, attributes.scoped};
-    return create(fields, size);
+    uint64_t files = (1ULL << 13) - 1;     // ABI 1: execute, read, write, remove, make
+    if (version >= 2) files |= 1ULL << 13; // refer
+    if (version >= 3) files |= 1ULL << 14; // truncate
+    if (version >= 5) files |= 1ULL << 15; // ioctl on devices
+    const uint64_t network = version >= 4 ? 3 : 0; // TCP bind and connect
+    const uint64_t scopes = version >= 6 ? 3 : 0;  // abstract Unix sockets and signals outside of the sandbox
+    // The kernel's landlock_ruleset_attr, of which it is given the fields that its ABI knows.
+    const uint64_t fields[] = {files, network, scopes};
+    return create(fields, (version >= 6 ? 3 : version >= 4 ? 2 : 1) * sizeof fields[0]);
 }
 
 int worker_landlock_negotiate(int32_t *abi, worker_landlock_creator create) {
@@ -74,21 +60,23 @@ int worker_landlock_negotiate(int32_t *abi, worker_landlock_creator create) {
     return ruleset;
 }
 
-static int allow_writing(int ruleset, int32_t version, const char *folder) {
-    struct path_beneath_attributes rule = {
-        .allowed_access = ACCESS_READ_FILE | ACCESS_WRITE_FILE | ACCESS_REMOVE_FILE | ACCESS_MAKE_FILE,
-        .parent_descriptor = open(folder, O_PATH | O_CLOEXEC),
-    };
-    if (rule.parent_descriptor < 0) return -errno;
-    if (version >= 3) rule.allowed_access |= ACCESS_TRUNCATE;
+// Grants access beneath an open path, and closes it.
+static int allow(int ruleset, int descriptor, __u64 access) {
+    const struct path_beneath_attributes rule = {.allowed_access = access, .parent_descriptor = descriptor};
     const int error = syscall(SYS_landlock_add_rule, ruleset, rule_path_beneath, &rule, 0) == 0 ? 0 : -errno;
-    close(rule.parent_descriptor);
+    close(descriptor);
     return error;
 }
 
-// `file_access` is what may be done with a file beneath the paths.
-static int enter(
-    const char *const readable[], size_t readable_count, __u64 file_access, const char *writable, int32_t *abi) {
+static int allow_writing(int ruleset, int32_t version, const char *folder) {
+    const int descriptor = open(folder, O_PATH | O_CLOEXEC);
+    if (descriptor < 0) return -errno;
+    const __u64 access = ACCESS_READ_FILE | ACCESS_WRITE_FILE | ACCESS_REMOVE_FILE | ACCESS_MAKE_FILE;
+    return allow(ruleset, descriptor, version >= 3 ? access | ACCESS_TRUNCATE : access);
+}
+
+int worker_landlock_enter(
+    const char *const readable[], size_t readable_count, bool may_execute, const char *writable, int32_t *abi) {
     *abi = 0;
     int32_t version = (int32_t)syscall(SYS_landlock_create_ruleset, NULL, 0, ruleset_version_flag);
     if (version < 0) return -errno;
@@ -101,29 +89,16 @@ static int enter(
         // What is not there needs no permission; the recogniser says by itself that a model is missing.
         if (descriptor < 0) continue;
         struct stat status;
-        struct path_beneath_attributes rule = {
-            .allowed_access = file_access,
-            .parent_descriptor = descriptor,
-        };
+        __u64 access = may_execute ? ACCESS_READ_FILE | ACCESS_EXECUTE : ACCESS_READ_FILE;
         if (fstat(descriptor, &status) == 0) {
-            if (S_ISDIR(status.st_mode)) rule.allowed_access |= ACCESS_READ_DIRECTORY;
+            if (S_ISDIR(status.st_mode)) access |= ACCESS_READ_DIRECTORY;
             // Of the devices that a program is given only /dev/null takes anything, and keeps nothing.
-            if (S_ISCHR(status.st_mode)) rule.allowed_access = ACCESS_READ_FILE | ACCESS_WRITE_FILE;
+            if (S_ISCHR(status.st_mode)) access = ACCESS_READ_FILE | ACCESS_WRITE_FILE;
         }
-        if (syscall(SYS_landlock_add_rule, ruleset, rule_path_beneath, &rule, 0) != 0) error = -errno;
-        close(descriptor);
+        error = allow(ruleset, descriptor, access);
     }
     if (error == 0 && syscall(SYS_landlock_restrict_self, ruleset, 0) != 0) error = -errno;
     close(ruleset);
     if (error == 0) *abi = version;
     return error;
-}
-
-int worker_landlock_enter(const char *const readable[], size_t readable_count, int32_t *abi) {
-    return enter(readable, readable_count, ACCESS_READ_FILE, NULL, abi);
-}
-
-int worker_landlock_enter_program(
-    const char *const readable[], size_t readable_count, const char *writable, int32_t *abi) {
-    return enter(readable, readable_count, ACCESS_READ_FILE | ACCESS_EXECUTE, writable, abi);
 }

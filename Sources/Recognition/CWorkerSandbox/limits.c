@@ -17,11 +17,6 @@ int worker_die_with_parent(pid_t parent) {
 
 void worker_set_name(const char *name) { (void)prctl(PR_SET_NAME, name, 0, 0, 0); }
 
-int worker_set_niceness(int niceness) {
-    errno = 0;
-    return nice(niceness) == -1 && errno != 0 ? -errno : 0;
-}
-
 static int limit(int resource, rlim_t value) {
     struct rlimit limits;
     if (getrlimit((__rlimit_resource_t)resource, &limits) != 0) return -errno;
@@ -43,18 +38,12 @@ void worker_raise_oom_score(void) {
 // else the user runs, and 0 would forbid a recogniser its threads; the filter refuses new processes instead.
 int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count, uint64_t file_bytes) {
     worker_raise_oom_score();
-    int first = 0;
-    int error = limit(RLIMIT_CORE, 0);
-    if (error != 0) first = error;
-    error = limit(RLIMIT_FSIZE, (rlim_t)file_bytes);
-    if (error != 0 && first == 0) first = error;
-    error = limit(RLIMIT_NOFILE, (rlim_t)descriptor_count);
-    if (error != 0 && first == 0) first = error;
-    if (address_space_bytes > 0) {
-        error = limit(RLIMIT_AS, (rlim_t)address_space_bytes);
-        if (error != 0 && first == 0) first = error;
-    }
-    return first;
+    // Each limit is tried, whether or not the others can be set.
+    const int core = limit(RLIMIT_CORE, 0);
+    const int file = limit(RLIMIT_FSIZE, (rlim_t)file_bytes);
+    const int descriptors = limit(RLIMIT_NOFILE, (rlim_t)descriptor_count);
+    const int memory = address_space_bytes > 0 ? limit(RLIMIT_AS, (rlim_t)address_space_bytes) : 0;
+    return core != 0 ? core : file != 0 ? file : descriptors != 0 ? descriptors : memory;
 }
 
 int worker_change_address_space(int64_t byte_count) {

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <linux/capability.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,34 +14,27 @@ static int drop_capabilities(void) {
         if (prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) != 0) break;
     }
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
-    struct __user_cap_data_struct data[2];
-    memset(data, 0, sizeof data);
+    struct __user_cap_data_struct data[2] = {0};
     return syscall(SYS_capset, &header, data) == 0 ? 0 : -errno;
 }
 
-static void give_up_privileges(struct worker_sandbox_report *report) {
-    memset(report, 0, sizeof *report);
+static void enter(
+    const char *const readable[], size_t readable_count, bool is_program, const char *writable,
+    struct worker_sandbox_report *report) {
     report->no_capabilities = drop_capabilities() == 0;
     // Before the filter: without it, only a privileged process may install one.
     report->no_new_privs = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+    report->landlock_error = -worker_landlock_enter(readable, readable_count, is_program, writable, &report->landlock_abi);
+    report->seccomp_error = -(is_program ? worker_seccomp_enter_program() : worker_seccomp_enter());
+    report->seccomp = report->seccomp_error == 0;
 }
 
 void worker_sandbox_enter(
     const char *const readable[], size_t readable_count, struct worker_sandbox_report *report) {
-    give_up_privileges(report);
-    int32_t abi = 0;
-    report->landlock_error = -worker_landlock_enter(readable, readable_count, &abi);
-    report->landlock_abi = abi;
-    report->seccomp_error = -worker_seccomp_enter();
-    report->seccomp = report->seccomp_error == 0;
+    enter(readable, readable_count, false, NULL, report);
 }
 
 void worker_sandbox_enter_program(
     const char *const readable[], size_t readable_count, const char *writable, struct worker_sandbox_report *report) {
-    give_up_privileges(report);
-    int32_t abi = 0;
-    report->landlock_error = -worker_landlock_enter_program(readable, readable_count, writable, &abi);
-    report->landlock_abi = abi;
-    report->seccomp_error = -worker_seccomp_enter_program();
-    report->seccomp = report->seccomp_error == 0;
+    enter(readable, readable_count, true, writable, report);
 }

@@ -47,18 +47,21 @@ int worker_spawn(
     return -error;
 }
 
+// Closes both descriptors after a call has failed. Returns its negative errno.
+static int abandon(int descriptors[2]) {
+    const int error = errno;
+    close(descriptors[0]);
+    close(descriptors[1]);
+    return -error;
+}
+
 // Moves both descriptors out of the range that worker_spawn writes to: a node started with closed standard streams
 // would otherwise get them there.
 static int move_above(int descriptors[2]) {
     for (int index = 0; index < 2; index++) {
         if (descriptors[index] > WORKER_SOCKET_DESCRIPTOR) continue;
         int moved = fcntl(descriptors[index], F_DUPFD_CLOEXEC, WORKER_SOCKET_DESCRIPTOR + 1);
-        if (moved < 0) {
-            int error = errno;
-            close(descriptors[0]);
-            close(descriptors[1]);
-            return -error;
-        }
+        if (moved < 0) return abandon(descriptors);
         close(descriptors[index]);
         descriptors[index] = moved;
     }
@@ -72,15 +75,8 @@ int worker_socket_pair(int descriptors[2]) {
 
 int worker_pipe(int descriptors[2]) {
     if (pipe2(descriptors, O_CLOEXEC) != 0) return -errno;
-    int error = move_above(descriptors);
-    if (error != 0) return error;
-    if (fcntl(descriptors[0], F_SETFL, O_NONBLOCK) != 0) {
-        error = errno;
-        close(descriptors[0]);
-        close(descriptors[1]);
-        return -error;
-    }
-    return 0;
+    if (fcntl(descriptors[0], F_SETFL, O_NONBLOCK) != 0) return abandon(descriptors);
+    return move_above(descriptors);
 }
 
 int worker_pid_descriptor(pid_t pid) {
@@ -96,10 +92,7 @@ int worker_pid_descriptor(pid_t pid) {
 pid_t worker_wait(pid_t pid, int options, int *signalled, int *code, double *cpu_seconds) {
     int status = 0;
     struct rusage usage;
-    pid_t found;
-    do {
-        found = wait4(pid, &status, options, &usage);
-    } while (found < 0 && errno == EINTR);
+    const pid_t found = TEMP_FAILURE_RETRY(wait4(pid, &status, options, &usage));
     if (found < 0) return -errno;
     if (found == 0) return 0;
     *signalled = WIFSIGNALED(status) ? 1 : 0;

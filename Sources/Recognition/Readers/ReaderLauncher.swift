@@ -36,7 +36,7 @@ package enum ReaderLauncher {
             let program = launch.arguments.first
         else { fail("`node \(command)` is started by a node, not by hand", status: 64) }
         guard worker_die_with_parent(launch.parent) == 0 else { exit(71) }
-        _ = worker_set_niceness(launch.niceness)
+        _ = nice(launch.niceness)
         if launch.isConfined {
             // Of memory a program like Python reserves much more than it uses: the node watches what it uses.
             _ = worker_limit_resources(0, descriptorCount, 0)

@@ -39,7 +39,7 @@ package enum WorkerProcess {
         // Schedulers signal every process of a job: how long a page may go on then is the node's to say.
         signal(SIGTERM, SIG_IGN)
         worker_set_name("ocr-worker")
-        _ = worker_set_niceness(CInt(hello.niceness))
+        _ = nice(CInt(hello.niceness))
         // A mapped file takes address space but no memory: `ImageBytes` raises the soft limit by its size.
         let mappable: UInt64 = hello.memoryLimitBytes > 0 ? UInt64(hello.limits.maximumBytes) : 0
         if worker_limit_resources(hello.memoryLimitBytes + mappable, 64, 0) != 0

@@ -5,6 +5,7 @@
 #ifndef C_WORKER_SANDBOX_H
 #define C_WORKER_SANDBOX_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -67,9 +68,6 @@ int worker_die_with_parent(pid_t parent);
 /// The name that `top` shows: at most 15 bytes.
 void worker_set_name(const char *name);
 
-/// Adds to the niceness. Failure is of no consequence to correctness.
-int worker_set_niceness(int niceness);
-
 /// When memory runs out, the kernel then kills this process, whose job runs again, and not the node.
 void worker_raise_oom_score(void);
 
@@ -104,10 +102,9 @@ typedef int (*worker_landlock_creator)(const uint64_t attributes[], size_t size)
 int worker_landlock_negotiate(int32_t *abi, worker_landlock_creator create);
 
 // Parts of them.
-int worker_landlock_enter(const char *const readable[], size_t readable_count, int32_t *abi);
+int worker_landlock_enter(
+    const char *const readable[], size_t readable_count, bool may_execute, const char *writable, int32_t *abi);
 int worker_seccomp_enter(void);
-int worker_landlock_enter_program(
-    const char *const readable[], size_t readable_count, const char *writable, int32_t *abi);
 int worker_seccomp_enter_program(void);
 
 #endif
