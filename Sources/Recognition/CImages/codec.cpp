@@ -12,8 +12,6 @@ Pix *ocr::from_rgba(PixOwner page) {
     return ocr_image_on_white(page.release(), false);
 }
 
-extern "C" {
-
 bool ocr_codec_load(ocr_codec codec) {
     return guarded([&] {
         if (codec == OCR_CODEC_JPEG_XL) return ocr::jpeg_xl_library().is_loaded();
@@ -39,5 +37,3 @@ bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height) {
 ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity) {
     return guarded([&] { return file->decode(index); }, error, capacity, "the file is damaged");
 }
-
-}  // extern "C"

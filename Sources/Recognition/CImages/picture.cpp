@@ -80,8 +80,6 @@ uint8_t *written(Pix *pix, int format, int quality, size_t *byte_count) {
 
 }  // namespace
 
-extern "C" {
-
 uint8_t *ocr_picture_encoded(ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
     const PixOwner pix = image != nullptr ? shown(image, picture, side) : nullptr;
     if (pix == nullptr) return nullptr;
@@ -115,5 +113,3 @@ uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count) 
 }
 
 void ocr_picture_free(uint8_t *bytes) { lept_free(bytes); }
-
-}  // extern "C"

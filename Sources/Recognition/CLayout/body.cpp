@@ -156,8 +156,6 @@ struct ocr_body {
     std::vector<Area> lines[2];
 };
 
-extern "C" {
-
 ocr_body *ocr_body_create(ocr_image *page) {
     return guarded([&] {
         auto body = std::make_unique<ocr_body>();
@@ -213,5 +211,3 @@ ocr_image *ocr_body_excerpt(const ocr_body *body, ocr_image *image, int quarter_
     if (excerpt != nullptr) pixCopyResolution(excerpt, image);
     return excerpt;
 }
-
-}  // extern "C"

@@ -270,8 +270,6 @@ bool ocr_line_model::run(const uint8_t *grey, int width, int rows, LineFrames &f
     }
 }
 
-extern "C" {
-
 bool ocr_line_runtime_load(const char *path, char *error, size_t capacity) {
     // A second attempt inside the sandbox would fail for another reason, and hide the real one.
     static const std::string failure = [path]() -> std::string {
@@ -306,5 +304,3 @@ ocr_network_output ocr_line_model_run(ocr_line_model *model, const uint8_t *grey
     if (!model->run(grey, width, height, model->latest)) return {nullptr, 0, 0, model->error.c_str()};
     return {model->latest.probabilities.get(), model->latest.count, model->latest.classes, nullptr};
 }
-
-}  // extern "C"

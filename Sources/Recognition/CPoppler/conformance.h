@@ -3,8 +3,7 @@
 // Nothing is validated or converted. A claim is inherited from the documents whose pages are copied, as long as they
 // agree and joining them breaks no rule.
 
-#ifndef C_POPPLER_CONFORMANCE_H
-#define C_POPPLER_CONFORMANCE_H
+#pragma once
 
 // It configures qpdf's headers.
 #include "contents.h"
@@ -54,5 +53,3 @@ private:
 std::string metadata_of(Claim claim);
 
 } // namespace pdf
-
-#endif

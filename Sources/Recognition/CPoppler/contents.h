@@ -1,7 +1,6 @@
 // What qpdf knows of a document. For the other files of this target.
 
-#ifndef C_POPPLER_CONTENTS_H
-#define C_POPPLER_CONTENTS_H
+#pragma once
 
 // qpdf asks whether its old pointers are known to be old; none is used here.
 #define POINTERHOLDER_TRANSITION 4
@@ -187,5 +186,3 @@ struct pdf_contents {
     std::map<QPDFObjGen, QPDFObjectHandle> changes;
     QPDFObjectHandle font;
 };
-
-#endif

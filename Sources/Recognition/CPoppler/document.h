@@ -1,7 +1,6 @@
 // What poppler knows of a document. For the other files of this target.
 
-#ifndef C_POPPLER_DOCUMENT_H
-#define C_POPPLER_DOCUMENT_H
+#pragma once
 
 #include <deque>
 #include <vector>
@@ -45,5 +44,3 @@ struct pdf_document {
     // Of the page whose drawing was asked for last.
     pdf::PageDrawing drawing;
 };
-
-#endif

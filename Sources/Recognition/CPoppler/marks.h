@@ -1,7 +1,6 @@
 // A device that lists what a page draws besides text, without decoding an image or filling a pixel.
 
-#ifndef C_POPPLER_MARKS_H
-#define C_POPPLER_MARKS_H
+#pragma once
 
 #include "document.h"
 
@@ -102,5 +101,3 @@ private:
 };
 
 } // namespace pdf
-
-#endif

@@ -1,8 +1,7 @@
 // poppler's core interface changes between releases. These adapters let the same code compile with 22.12 and with later
 // ones.
 
-#ifndef C_POPPLER_VERSIONS_H
-#define C_POPPLER_VERSIONS_H
+#pragma once
 
 #include <GfxFont.h>
 #include <GfxState.h>
@@ -68,5 +67,3 @@ private:
 };
 
 } // namespace pdf
-
-#endif

@@ -1,8 +1,7 @@
 // Draws single glyphs upright and at one size, whatever their colour, size and angle on the page. Functions throw
 // std::bad_alloc.
 
-#ifndef C_POPPLER_SHAPES_H
-#define C_POPPLER_SHAPES_H
+#pragma once
 
 #include "document.h"
 
@@ -41,5 +40,3 @@ private:
 };
 
 } // namespace pdf
-
-#endif

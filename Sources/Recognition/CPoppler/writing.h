@@ -1,7 +1,6 @@
 // What the files that write PDFs share. Their functions throw std::exception.
 
-#ifndef C_POPPLER_WRITING_H
-#define C_POPPLER_WRITING_H
+#pragma once
 
 #include <zlib.h>
 
@@ -74,5 +73,3 @@ template <typename Body> bool attempt(const Body &body) {
 }
 
 } // namespace pdf
-
-#endif

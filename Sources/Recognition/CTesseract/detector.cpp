@@ -23,8 +23,6 @@ const int greatest_side = 5000;
 
 }  // namespace
 
-extern "C" {
-
 ocr_detector *ocr_detector_create(const char *directory, char *error, size_t capacity) {
     return ocr::guarded([&] {
         auto detector = std::make_unique<ocr_detector>();
@@ -67,5 +65,3 @@ bool ocr_detector_look(ocr_detector *detector, ocr_image *image, int letter_limi
         return true;
     });
 }
-
-}  // extern "C"

@@ -1,7 +1,6 @@
 // Which of the lines that Tesseract has read are none. Throws std::bad_alloc.
 
-#ifndef OCR_DIRT_H
-#define OCR_DIRT_H
+#pragma once
 
 #include <tesseract/baseapi.h>
 
@@ -12,5 +11,3 @@ namespace ocr {
 int drop_dirt(tesseract::TessBaseAPI &api);
 
 }  // namespace ocr
-
-#endif

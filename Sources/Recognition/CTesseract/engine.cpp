@@ -216,8 +216,6 @@ void ocr::prepare(tesseract::TessBaseAPI &api, int resolution, tesseract::PageSe
     api.SetPageSegMode(mode);
 }
 
-extern "C" {
-
 const char *ocr_tesseract_version(void) { return tesseract::TessBaseAPI::Version(); }
 
 ocr_engine *ocr_engine_create(
@@ -301,5 +299,3 @@ void ocr_page_free(ocr_page *page) {
 bool ocr_page_elements(const ocr_page *page, ocr_elements *elements) {
     return ocr::status_of([&] { *elements = page->layout->elements.list(page->layout->text); }) == OCR_STATUS_DONE;
 }
-
-}  // extern "C"

@@ -32,8 +32,6 @@ fast::SelfTest self_test(const char *directory, const char *languages) {
 
 }  // namespace
 
-extern "C" {
-
 bool ocr_fast_engine_prepare(char *reason, size_t capacity) { return is_done(fast::prepare, reason, capacity); }
 
 bool ocr_fast_engine_start(ocr_engine *engine, char *reason, size_t capacity) {
@@ -70,5 +68,3 @@ void ocr_fast_engine_use(bool is_fast) { fast::use(is_fast); }
 const char *ocr_fast_engine_instructions(void) {
     return fast::has_refused_network() ? nullptr : fast::instructions();
 }
-
-}  // extern "C"

@@ -6,7 +6,7 @@
 
 #include "CTesseract.h"
 
-extern "C" bool ocr_can_allocate(size_t byte_count) {
+bool ocr_can_allocate(size_t byte_count) {
     // Volatile: the optimiser may otherwise drop the pair and answer yes.
     void *volatile block = std::malloc(byte_count);
     const bool possible = block != nullptr;
@@ -21,7 +21,7 @@ constexpr int kept_byte_limit = 192 << 20;
 
 }  // namespace
 
-extern "C" void ocr_keep_freed_memory(void) {
+void ocr_keep_freed_memory(void) {
     // Every copy of a page would otherwise be mapped, cleared by the kernel and unmapped again.
     mallopt(M_MMAP_MAX, 0);
     mallopt(M_TRIM_THRESHOLD, kept_byte_limit);
@@ -29,6 +29,6 @@ extern "C" void ocr_keep_freed_memory(void) {
     mallopt(M_MXFAST, 0);
 }
 
-extern "C" void ocr_release_spare_memory(void) {
+void ocr_release_spare_memory(void) {
     if (mallinfo2().fordblks > kept_byte_limit) malloc_trim(0);
 }

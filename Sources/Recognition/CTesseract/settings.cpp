@@ -63,8 +63,6 @@ ocr::WordLists::WordLists(
 
 ocr::WordLists::~WordLists() { list_texts[0] = list_texts[1] = nullptr; }
 
-extern "C" {
-
 // Takes the place of the C library's function (the program's own symbols come before those of shared libraries). Tesseract
 // reads word lists only from files, by this call, and the sandbox lets a worker write none. Every other name goes to the
 // same function of the C library under its second name.
@@ -94,5 +92,3 @@ bool ocr_is_variable(const char *name, const char *value) {
         return api.GetStringVariable(name) != nullptr;
     });
 }
-
-}  // extern "C"

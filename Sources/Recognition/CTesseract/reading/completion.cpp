@@ -83,7 +83,7 @@ void ocr::measure_layout(const ocr_look &look, ocr_page &page) {
     page.layout->has_changed = has_tables;
 }
 
-extern "C" ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish) {
+ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish) {
     const ocr_status status = status_of([&] { complete(*page->layout, *engine, *request, *wish); }, page->error, sizeof page->error);
     if (!page->layout->has_changed) return status;
     const ocr_status judged = status_of([&] {

@@ -31,8 +31,6 @@ PixOwner dewarped(Pix *flat, const ocr_curl *columns) {
 
 }  // namespace
 
-extern "C" {
-
 size_t ocr_survey_pieces(const ocr_survey *survey, bool are_marks, ocr_area *pieces, size_t capacity) {
     size_t count = 0;
     const auto add = [&](const Area &area) {
@@ -78,5 +76,3 @@ ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_
         if (reread_column(page->layout->text, *survey, column.region, body, reader)) page->layout->has_changed = true;
     });
 }
-
-}  // extern "C"

@@ -335,8 +335,6 @@ void ocr_survey::read_tables(StripReader &reader) {
     rest = owned(pixVShearCenter(nullptr, rest.get(), static_cast<float>(-std::atan(rest_slope)), L_BRING_IN_WHITE));
 }
 
-extern "C" {
-
 ocr_survey *ocr_survey_create(ocr_image *page) {
     return guarded([&] {
         bool has_light_letters = false;
@@ -379,5 +377,3 @@ ocr_status ocr_survey_sample_tables(ocr_survey *survey, ocr_engine *engine, cons
 ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur) {
     return with_reader(*engine, *request, is_fraktur, [&](StripReader &reader) { survey->read_tables(reader); });
 }
-
-}  // extern "C"

@@ -1,7 +1,6 @@
 // What belongs to a word, in UTF-8. Throws std::bad_alloc.
 
-#ifndef OCR_LETTERS_H
-#define OCR_LETTERS_H
+#pragma once
 
 #include <string>
 
@@ -28,5 +27,3 @@ bool is_letter_at(const std::string &text, size_t begin);
 std::string mended_fraktur(const std::string &text);
 
 }  // namespace ocr
-
-#endif
