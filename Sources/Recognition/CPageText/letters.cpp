@@ -2,6 +2,9 @@
 
 #include "text/letters.h"
 
+#include <algorithm>
+#include <cstring>
+
 namespace {
 
 bool continues(char byte) { return (static_cast<unsigned char>(byte) & 0xC0) == 0x80; }
@@ -41,12 +44,7 @@ std::string with_letters(const std::string &text, const std::string &mark, char 
 
 }  // namespace
 
-bool ocr::is_blank(const char *text) {
-    for (; *text != 0; text++) {
-        if (*text != ' ' && *text != '\n' && *text != '\t' && *text != '\r' && *text != '\f') return false;
-    }
-    return true;
-}
+bool ocr::is_blank(const char *text) { return text[std::strspn(text, " \n\t\r\f")] == 0; }
 
 std::u32string ocr::decoded(const std::string &text) {
     std::u32string result;
@@ -78,9 +76,7 @@ bool ocr::is_letter(char32_t character) {
 }
 
 int ocr::character_count(const std::string &text) {
-    int count = 0;
-    for (const char byte : text) count += continues(byte) ? 0 : 1;
-    return count;
+    return static_cast<int>(text.size() - std::count_if(text.begin(), text.end(), continues));
 }
 
 int ocr::letter_count(const std::string &text) {

@@ -423,9 +423,8 @@ bool pdf_contents_may_have_text(pdf_contents *contents, int index) {
 bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents, pdf_look *look) {
     *look = pdf_look{};
     look->user_unit = 1;
-    if (index < 0 || static_cast<size_t>(index) >= contents->pages.size()) return false;
     return answer_or(false, [&] {
-        auto page = contents->pages[static_cast<size_t>(index)];
+        auto page = contents->pages.at(static_cast<size_t>(index));
         look->user_unit = unit_of(page);
         if (!follow(*contents, index, follows_contents)) return false;
         const Findings &findings = contents->findings;
@@ -438,7 +437,6 @@ bool pdf_contents_look(pdf_contents *contents, int index, bool follows_contents,
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->is_complete = !findings.is_partial;
-        look->has_other = findings.has_other;
         look->choice_count = findings.choice_count;
         look->needs_excerpt = findings.needs_substitutes || !findings.icons.empty()
                               || (findings.has_stored_values && pdf::needs_appearances(contents->document.getRoot().getKey("/AcroForm")));

@@ -66,7 +66,7 @@ ocr::WordLists::~WordLists() { list_texts[0] = list_texts[1] = nullptr; }
 // Takes the place of the C library's function (the program's own symbols come before those of shared libraries). Tesseract
 // reads word lists only from files, by this call, and the sandbox lets a worker write none. Every other name goes to the
 // same function of the C library under its second name.
-FILE *fopen(const char *path, const char *mode) {
+extern "C" FILE *fopen(const char *path, const char *mode) {
     for (int index = 0; index < 2; index++) {
         const char *text = list_texts[index];
         if (text != nullptr && std::strcmp(path, list_paths[index]) == 0) {

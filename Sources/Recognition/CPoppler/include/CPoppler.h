@@ -107,8 +107,6 @@ typedef struct pdf_look {
     int missing_count;
     /// Part of the page where they would be, 0 to 1.
     double missing_share;
-    /// Whether there is anything to see that is no image.
-    bool has_other;
     /// List boxes of a form, and its check boxes and radio buttons that are on.
     int choice_count;
     /// Whether poppler draws the page's annotations rightly only from `pdf_contents_write_excerpt`.
