@@ -65,12 +65,6 @@ package struct ConfigurationKey: Sendable {
     package let name: String
     package let kind: Kind
 
-    init(_ table: String?, _ name: String, _ kind: Kind) {
-        self.table = table
-        self.name = name
-        self.kind = kind
-    }
-
     /// "[limits] max_pixels", or "data_dir" at the top.
     package var qualifiedName: String { Self.qualifiedName(table: table, name) }
 
@@ -79,73 +73,137 @@ package struct ConfigurationKey: Sendable {
 
 extension ConfigurationKey {
     /// The keys in the order of cluster.conf.example.
-    package static let all: [ConfigurationKey] =
-        [
-            ConfigurationKey(nil, "data_dir", .text(\.dataDirectory, .path(mayBeEmpty: false))),
-            ConfigurationKey(nil, "name", .text(\.name, .label(mayBeEmpty: true))),
-            ConfigurationKey(nil, "zone", .text(\.zone, .label(mayBeEmpty: true))),
-            ConfigurationKey(nil, "cost_per_hour", .decimal(\.costPerHour, 0...Limits.costPerHour)),
+    package static let all: [ConfigurationKey] = tables.flatMap { table, kinds in
+        let options: [Profile.Option] = table == "ocr" ? Profile.options : []
+        return kinds.map { ConfigurationKey(table: table, name: $0, kind: $1) }
+            + options.map { ConfigurationKey(table: table, name: $0.name, kind: .option($0)) }
+    }
 
-            ConfigurationKey("cluster", "name", .text(\.cluster.name, .label(mayBeEmpty: false))),
-            ConfigurationKey("cluster", "shards", .powerOfTwo(\.cluster.shardCount, 1...65_536)),
-            ConfigurationKey("cluster", "replicas", .integer(\.cluster.replicaCount, 1...7)),
-            ConfigurationKey("cluster", "seeds", .texts(\.cluster.seeds, .seed, atMost: Limits.seedCount)),
-            ConfigurationKey("cluster", "key", .text(\.cluster.keyFile, .path(mayBeEmpty: true))),
+    /// The keys of each table, besides the recognition options.
+    private static let tables: KeyValuePairs<String?, KeyValuePairs<String, Kind>> = [
+        nil: [
+            "data_dir": .text(\.dataDirectory, .path(mayBeEmpty: false)),
+            "name": .text(\.name, .label(mayBeEmpty: true)),
+            "zone": .text(\.zone, .label(mayBeEmpty: true)),
+            "cost_per_hour": .decimal(\.costPerHour, 0...Limits.costPerHour),
+        ],
 
-            ConfigurationKey("work", "workers", .integer(\.work.workerCount, 0...Limits.workerCount)),
-            ConfigurationKey("work", "max_attempts", .integer(\.work.maxAttempts, 1...100)),
-            ConfigurationKey(
-                "work", "retry_backoff", .duration(\.work.retryBackoff, .milliseconds(10) ... .seconds(3_600))),
-            ConfigurationKey(
-                "work", "retry_backoff_max", .duration(\.work.retryBackoffMax, .milliseconds(10) ... .seconds(86_400))),
-            ConfigurationKey("work", "max_interruptions", .integer(\.work.maxInterruptions, 1...1_000)),
-            ConfigurationKey("work", "stop_deadline", .duration(\.work.stopDeadline, .seconds(0) ... .seconds(86_400))),
-            ConfigurationKey(
-                "work", "source_patience", .duration(\.work.sourcePatience, .seconds(3_600) ... .seconds(366 * 86_400))),
-            ConfigurationKey("work", "reuse", .oneOf(\.work.reuse)),
-            ConfigurationKey(
-                "work", "exit_when_idle", .duration(\.work.exitWhenIdle, .seconds(0) ... .seconds(30 * 86_400))),
-            ConfigurationKey(
-                "work", "wait_for_work", .duration(\.work.waitForWork, .seconds(0) ... .seconds(30 * 86_400))),
-            ConfigurationKey(
-                "work", "exit_when_stalled", .duration(\.work.exitWhenStalled, .seconds(0) ... .seconds(30 * 86_400))),
-            ConfigurationKey("work", "idle_command", .texts(\.work.idleCommand, .words, atMost: 64)),
+        "cluster": [
+            "name": .text(\.cluster.name, .label(mayBeEmpty: false)),
+            "shards": .powerOfTwo(\.cluster.shardCount, 1...65_536),
+            "replicas": .integer(\.cluster.replicaCount, 1...7),
+            "seeds": .texts(\.cluster.seeds, .seed, atMost: Limits.seedCount),
+            "key": .text(\.cluster.keyFile, .path(mayBeEmpty: true)),
+        ],
 
-            ConfigurationKey("limits", "max_pixels", .integer(\.limits.maxPixels, 10_000...2_000_000_000)),
-            ConfigurationKey("limits", "max_bytes", .byteCount(\.limits.maxByteCount, (1 << 10)...(4 << 30))),
-            ConfigurationKey("limits", "max_pages", .integer(\.limits.maxPages, 1...Limits.filePageCount)),
-            ConfigurationKey(
-                "limits", "page_timeout", .duration(\.limits.pageTimeout, .seconds(1) ... .seconds(86_400))),
+        "work": [
+            "workers": .integer(\.work.workerCount, 0...Limits.workerCount),
+            "max_attempts": .integer(\.work.maxAttempts, 1...100),
+            "retry_backoff": .duration(\.work.retryBackoff, .milliseconds(10) ... .seconds(3_600)),
+            "retry_backoff_max": .duration(\.work.retryBackoffMax, .milliseconds(10) ... .seconds(86_400)),
+            "max_interruptions": .integer(\.work.maxInterruptions, 1...1_000),
+            "stop_deadline": .duration(\.work.stopDeadline, .seconds(0) ... .seconds(86_400)),
+            "source_patience": .duration(\.work.sourcePatience, .seconds(3_600) ... .seconds(366 * 86_400)),
+            "reuse": .oneOf(\.work.reuse),
+            "exit_when_idle": .duration(\.work.exitWhenIdle, .seconds(0) ... .seconds(30 * 86_400)),
+            "wait_for_work": .duration(\.work.waitForWork, .seconds(0) ... .seconds(30 * 86_400)),
+            "exit_when_stalled": .duration(\.work.exitWhenStalled, .seconds(0) ... .seconds(30 * 86_400)),
+            "idle_command": .texts(\.work.idleCommand, .words, atMost: 64),
+        ],
 
-            ConfigurationKey("worker", "sandbox", .oneOf(\.worker.sandbox)),
-            ConfigurationKey("worker", "memory", .byteCount(\.worker.memoryByteCount, (256 << 20)...(1 << 40))),
-            ConfigurationKey("worker", "nice", .integer(\.worker.nice, 0...19)),
-            ConfigurationKey("worker", "recycle_jobs", .integer(\.worker.recycleJobs, 1...1_000_000_000)),
-            ConfigurationKey(
-                "worker", "recycle_rss", .byteCount(\.worker.recycleResidentByteCount, (64 << 20)...(1 << 40))),
-            ConfigurationKey("worker", "cpu_seconds_per_page", .integer(\.worker.cpuSecondsPerPage, 1...86_400)),
-            ConfigurationKey("worker", "prefetch_bytes", .byteCount(\.worker.prefetchByteCount, (1 << 20)...(1 << 40))),
+        "limits": [
+            "max_pixels": .integer(\.limits.maxPixels, 10_000...2_000_000_000),
+            "max_bytes": .byteCount(\.limits.maxByteCount, (1 << 10)...(4 << 30)),
+            "max_pages": .integer(\.limits.maxPages, 1...Limits.filePageCount),
+            "page_timeout": .duration(\.limits.pageTimeout, .seconds(1) ... .seconds(86_400)),
+        ],
 
-            ConfigurationKey("storage", "spool_bytes", .byteCount(\.storage.spoolByteCount, 0...(1 << 50))),
+        "worker": [
+            "sandbox": .oneOf(\.worker.sandbox),
+            "memory": .byteCount(\.worker.memoryByteCount, (256 << 20)...(1 << 40)),
+            "nice": .integer(\.worker.nice, 0...19),
+            "recycle_jobs": .integer(\.worker.recycleJobs, 1...1_000_000_000),
+            "recycle_rss": .byteCount(\.worker.recycleResidentByteCount, (64 << 20)...(1 << 40)),
+            "cpu_seconds_per_page": .integer(\.worker.cpuSecondsPerPage, 1...86_400),
+            "prefetch_bytes": .byteCount(\.worker.prefetchByteCount, (1 << 20)...(1 << 40)),
+        ],
 
-            ConfigurationKey("search", "index", .flag(\.search.index)),
+        "storage": ["spool_bytes": .byteCount(\.storage.spoolByteCount, 0...(1 << 50))],
 
-            ConfigurationKey("ocr", "tessdata", .text(\.ocr.tessdata, .path(mayBeEmpty: true))),
-            ConfigurationKey("ocr", "tessdata_best", .text(\.ocr.bestTessdata, .path(mayBeEmpty: true))),
-            ConfigurationKey("ocr", "model_dir", .text(\.ocr.modelDirectory, .path(mayBeEmpty: true))),
-            ConfigurationKey("ocr", "engine", .oneOf(\.ocr.engine)),
-            ConfigurationKey("ocr", "language", .text(\.ocr.namedLanguage, .language(mayBeEmpty: true))),
-        ] + Profile.options.map { ConfigurationKey("ocr", $0.name, .option($0)) } + [
-            ConfigurationKey("log", "level", .oneOf(\.log.level)),
-            ConfigurationKey("log", "format", .oneOf(\.log.format)),
-            ConfigurationKey("log", "file", .text(\.log.file, .path(mayBeEmpty: true))),
+        "search": ["index": .flag(\.search.index)],
 
-            ConfigurationKey("listen", "address", .text(\.listen.address, .address)),
-            ConfigurationKey("listen", "advertise", .text(\.listen.advertise, .address)),
+        "ocr": [
+            "tessdata": .text(\.ocr.tessdata, .path(mayBeEmpty: true)),
+            "tessdata_best": .text(\.ocr.bestTessdata, .path(mayBeEmpty: true)),
+            "model_dir": .text(\.ocr.modelDirectory, .path(mayBeEmpty: true)),
+            "engine": .oneOf(\.ocr.engine),
+            "language": .text(\.ocr.namedLanguage, .language(mayBeEmpty: true)),
+        ],
 
-            ConfigurationKey("cloud", "provider", .oneOf(\.cloud.provider)),
-            ConfigurationKey("cloud", "metadata_endpoint", .text(\.cloud.metadataEndpoint, .origin)),
-            ConfigurationKey("cloud", "poll", .duration(\.cloud.poll, .milliseconds(100) ... .seconds(60))),
-            ConfigurationKey("cloud", "margin", .duration(\.cloud.margin, .seconds(0) ... .seconds(3_600))),
-        ] + membership + stores + api
+        "log": [
+            "level": .oneOf(\.log.level),
+            "format": .oneOf(\.log.format),
+            "file": .text(\.log.file, .path(mayBeEmpty: true)),
+        ],
+
+        "listen": [
+            "address": .text(\.listen.address, .address),
+            "advertise": .text(\.listen.advertise, .address),
+        ],
+
+        "cloud": [
+            "provider": .oneOf(\.cloud.provider),
+            "metadata_endpoint": .text(\.cloud.metadataEndpoint, .origin),
+            "poll": .duration(\.cloud.poll, .milliseconds(100) ... .seconds(60)),
+            "margin": .duration(\.cloud.margin, .seconds(0) ... .seconds(3_600)),
+        ],
+
+        // What a crash that is found sooner costs, and where false alarms begin.
+        "membership": [
+            "probe_interval": .duration(\.membership.probeInterval, .milliseconds(100) ... .seconds(60)),
+            "probe_timeout": .duration(\.membership.probeTimeout, .milliseconds(10) ... .seconds(30)),
+            "indirect_probes": .integer(\.membership.indirectProbes, 0...16),
+            "gossip_interval": .duration(\.membership.gossipInterval, .milliseconds(20) ... .seconds(10)),
+            "gossip_fanout": .integer(\.membership.gossipFanout, 1...16),
+            "retransmit_factor": .integer(\.membership.retransmitFactor, 1...16),
+            "suspicion_min_factor": .decimal(\.membership.suspicionMinimumFactor, 0.5...100),
+            "suspicion_max_factor": .decimal(\.membership.suspicionMaximumFactor, 1...100),
+            "confirmations": .integer(\.membership.confirmations, 0...16),
+            "local_health_max": .integer(\.membership.localHealthMaximum, 0...8),
+            "exchange_interval": .duration(\.membership.exchangeInterval, .seconds(1) ... .seconds(3_600)),
+            "reconnect_interval": .duration(\.membership.reconnectInterval, .seconds(1) ... .seconds(3_600)),
+            "forget_after": .duration(\.membership.forgetAfter, .seconds(60) ... .seconds(720 * 3_600)),
+            "pause_guard": .duration(\.membership.pauseGuard, .seconds(1) ... .seconds(600)),
+        ],
+
+        "s3": [
+            "endpoint": .text(\.s3.endpoint, .storeURL),
+            "region": .text(\.s3.region, .label(mayBeEmpty: true)),
+            "path_style": .flag(\.s3.usesPathStyle),
+            "requester_pays": .flag(\.s3.isRequesterPays),
+            "anonymous": .flag(\.s3.isAnonymous),
+            "max_connections": .integer(\.s3.connectionCount, 1...1_024),
+            "gs_endpoint": .text(\.s3.googleEndpoint, .storeURL),
+        ],
+
+        "http": [
+            "per_host": .integer(\.http.perHostCount, 1...256),
+            "connect_timeout": .duration(\.http.connectTimeout, .milliseconds(100) ... .seconds(300)),
+            "stall_timeout": .duration(\.http.stallTimeout, .milliseconds(100) ... .seconds(3_600)),
+            "max_redirects": .integer(\.http.maxRedirects, 0...20),
+            "attempts": .integer(\.http.attempts, 1...20),
+            "credentials_file": .text(\.http.credentialsFile, .path(mayBeEmpty: true)),
+            "listen": .text(\.http.listen, .address),
+            "names": .texts(\.http.names, .label(mayBeEmpty: false), atMost: NodeConfiguration.Web.nameCount),
+            "token_file": .text(\.http.tokenFile, .path(mayBeEmpty: true)),
+            "certificate": .text(\.http.certificateFile, .path(mayBeEmpty: true)),
+            "key": .text(\.http.certificateKeyFile, .path(mayBeEmpty: true)),
+        ],
+
+        "api": [
+            "sources": .texts(\.api.sources, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
+            "sinks": .texts(\.api.sinks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
+            "webhooks": .texts(\.api.webhooks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit),
+        ],
+    ]
 }

@@ -24,12 +24,7 @@ extension ConfigurationReader {
             }
             configuration.draftReader = NodeConfiguration.Reader()
             let keys = ConfigurationKey.readerKeys(name)
-            for (entry, value) in table {
-                guard let known = keys.first(where: { $0.name == entry }) else {
-                    throw unknown(entry, table: "readers.\(name)", among: keys)
-                }
-                try set(known, to: value)
-            }
+            for (entry, value) in table { try set(entry, in: "readers.\(name)", to: value, among: keys) }
             try check(configuration.draftReader, name)
             configuration.readers[name] = configuration.draftReader
         }
@@ -39,7 +34,7 @@ extension ConfigurationReader {
     /// What no single key can tell.
     private func check(_ reader: NodeConfiguration.Reader, _ name: String) throws(ConfigurationError) {
         func wrong(_ key: String, _ problem: String, _ expected: String) -> ConfigurationError {
-            refusal(["readers", name, key], "[readers.\(name)] \(key)", problem, expected)
+            refusal(in: "readers.\(name)", key, problem, expected)
         }
         if !reader.command.isEmpty, !reader.url.isEmpty {
             throw wrong(

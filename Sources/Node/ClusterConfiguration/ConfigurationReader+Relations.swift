@@ -7,20 +7,19 @@ extension ConfigurationReader {
     func checkRelations() throws(ConfigurationError) {
         if configuration.work.retryBackoffMax < configuration.work.retryBackoff {
             throw refusal(
-                ["work", "retry_backoff_max"], "[work] retry_backoff_max",
-                "is \"\(Quantity.text(configuration.work.retryBackoffMax))\"",
+                in: "work", "retry_backoff_max", "is \"\(Quantity.text(configuration.work.retryBackoffMax))\"",
                 "at least retry_backoff (\"\(Quantity.text(configuration.work.retryBackoff))\")")
         }
         if configuration.worker.recycleResidentByteCount > configuration.worker.memoryByteCount {
             throw refusal(
-                ["worker", "recycle_rss"], "[worker] recycle_rss",
+                in: "worker", "recycle_rss",
                 "is \"\(Quantity.text(byteCount: configuration.worker.recycleResidentByteCount))\"",
                 "at most memory (\"\(Quantity.text(byteCount: configuration.worker.memoryByteCount))\")")
         }
         if configuration.http.certificateFile.isEmpty != configuration.http.certificateKeyFile.isEmpty {
             let (there, missing) =
                 configuration.http.certificateFile.isEmpty ? ("key", "certificate") : ("certificate", "key")
-            throw refusal(["http", there], "[http] \(there)", "is set on its own", "\(missing) to be set as well")
+            throw refusal(in: "http", there, "is set on its own", "\(missing) to be set as well")
         }
         try checkMembership()
     }

@@ -35,16 +35,17 @@ struct ConfigurationReader {
         }
     }
 
-    private mutating func set(
-        _ name: String, in table: String?, to value: TOMLValue
+    /// - Parameter keys: those that the file may have there.
+    mutating func set(
+        _ name: String, in table: String?, to value: TOMLValue, among keys: [ConfigurationKey] = ConfigurationKey.all
     ) throws(ConfigurationError) {
-        guard let key = ConfigurationKey.all.first(where: { $0.table == table && $0.name == name }) else {
-            throw unknown(name, table: table)
+        guard let key = keys.first(where: { $0.table == table && $0.name == name }) else {
+            throw unknown(name, table: table, among: keys)
         }
         try set(key, to: value)
     }
 
-    mutating func set(_ key: ConfigurationKey, to value: TOMLValue) throws(ConfigurationError) {
+    private mutating func set(_ key: ConfigurationKey, to value: TOMLValue) throws(ConfigurationError) {
         switch key.kind {
         case .integer(let property, let range):
             configuration[keyPath: property] = try integer(value, key, "\(range.lowerBound)...\(range.upperBound)") {
@@ -154,7 +155,7 @@ struct ConfigurationReader {
             guard let text = element.string, kind.accepts(text) else {
                 let problem = element.string.map { "\"\(Suggestion.cut($0))\"" } ?? Self.article(element)
                 throw ConfigurationError(
-                    path: path, line: lines.line(of: keyPath(of: key) + [LineIndex.element(index)]),
+                    path: path, line: lines.line(of: Self.keyPath(key.table, key.name) + [LineIndex.element(index)]),
                     key: key.qualifiedName, problem: "element \(index + 1) is \(problem)", expected: kind.expected)
             }
             texts.append(text)
@@ -172,7 +173,7 @@ struct ConfigurationReader {
         for (name, value) in table {
             guard let json = value.json else {
                 throw refusal(
-                    keyPath(of: key) + [name], key.qualifiedName,
+                    Self.keyPath(key.table, key.name) + [name], key.qualifiedName,
                     "has a date, time, inf or nan in \(Suggestion.cut(name))", expected)
             }
             fields[name] = json
@@ -181,9 +182,9 @@ struct ConfigurationReader {
     }
 
     /// The path of a key in the TOML document: the names of its tables, then its own name.
-    private func keyPath(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }
-
-    private static func names(of table: String) -> [String] { table.split(separator: ".").map(String.init) }
+    private static func keyPath(_ table: String?, _ name: String) -> [String] {
+        (table ?? "").split(separator: ".").map(String.init) + [name]
+    }
 
     private func converted<Value>(
         _ value: TOMLValue, _ key: ConfigurationKey, _ expected: String, _ convert: (String) -> Value?
@@ -200,7 +201,11 @@ struct ConfigurationReader {
     }
 
     private func refusal(_ key: ConfigurationKey, _ problem: String, _ expected: String) -> ConfigurationError {
-        refusal(keyPath(of: key), key.qualifiedName, problem, expected)
+        refusal(in: key.table, key.name, problem, expected)
+    }
+
+    func refusal(in table: String?, _ name: String, _ problem: String, _ expected: String) -> ConfigurationError {
+        refusal(Self.keyPath(table, name), ConfigurationKey.qualifiedName(table: table, name), problem, expected)
     }
 
     func refusal(
@@ -210,10 +215,7 @@ struct ConfigurationReader {
             path: path, line: lines.line(of: keyPath), key: key, problem: problem, expected: expected)
     }
 
-    /// - Parameter keys: those that the file may have there.
-    func unknown(
-        _ name: String, table: String?, among keys: [ConfigurationKey] = ConfigurationKey.all
-    ) -> ConfigurationError {
+    private func unknown(_ name: String, table: String?, among keys: [ConfigurationKey]) -> ConfigurationError {
         let shown = Suggestion.cut(name)
         var hint: String?
         let siblings = keys.filter { $0.table == table }.map(\.name)
@@ -227,7 +229,7 @@ struct ConfigurationReader {
             hint = "did you mean \(key.qualifiedName)?"
         }
         return ConfigurationError(
-            path: path, line: lines.line(of: (table.map(Self.names(of:)) ?? []) + [name]),
+            path: path, line: lines.line(of: Self.keyPath(table, name)),
             key: ConfigurationKey.qualifiedName(table: table, shown), problem: "unknown key",
             hint: hint ?? "cluster.conf.example explains every key")
     }

@@ -23,14 +23,7 @@ extension ConfigurationKey.Text {
         case .path(let mayBeEmpty): mayBeEmpty || !text.isEmpty
         case .words: true
         case .label(let mayBeEmpty):
-            text.isEmpty
-                ? mayBeEmpty
-                : text.utf8.count <= 63
-                    && text.unicodeScalars.allSatisfy { scalar in
-                        scalar.isASCII
-                            && (scalar.properties.isAlphabetic || scalar.properties.numericType != nil
-                                || "._-".unicodeScalars.contains(scalar))
-                    }
+            text.isEmpty ? mayBeEmpty : text.utf8.count <= 63 && text.utf8.allSatisfy(\.isOfName)
         case .language(let mayBeEmpty): mayBeEmpty && text.isEmpty || LanguageSpecification.names(in: text) != nil
         case .address: text.isEmpty || AddressText.isAddress(text)
         case .seed: AddressText.isSeed(text) || AddressText.isRegistry(text)
@@ -78,14 +71,7 @@ package enum AddressText {
     /// A name, an IPv4 address, or an IPv6 address in brackets.
     private static func isHost(_ host: Substring) -> Bool {
         if host.hasPrefix("["), host.hasSuffix("]") { return isNumeric(String(host.dropFirst().dropLast()), AF_INET6) }
-        let isName = host.utf8.allSatisfy { byte in
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_"):
-                true
-            default: false
-            }
-        }
+        let isName = host.utf8.allSatisfy(\.isOfName)
         // A resolver would take "10.1" for 10.0.0.1.
         let hasOnlyDigitsAndDots = host.utf8.allSatisfy {
             (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == 0x2E

@@ -91,22 +91,13 @@ struct LineIndex {
                 names.append(String(decoding: bytes[start..<max(start, min(position - 1, bytes.count))], as: UTF8.self))
             } else {
                 let start = position
-                while let byte = current, Self.isBare(byte) { advance() }
+                while let byte = current, byte.isOfBareKey { advance() }
                 if position == start, firstMissingKeyLine == nil { firstMissingKeyLine = line }
                 names.append(String(decoding: bytes[start..<position], as: UTF8.self))
             }
             skipBlanks()
             guard current == UInt8(ascii: ".") else { return names }
             advance()
-        }
-    }
-
-    private static func isBare(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "_"), UInt8(ascii: "-"):
-            true
-        default: false
         }
     }
 
@@ -172,4 +163,19 @@ struct LineIndex {
             }
         }
     }
+}
+
+extension UInt8 {
+    /// Whether it is an ASCII letter, a digit, `_` or `-`.
+    var isOfBareKey: Bool {
+        switch self {
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "_"), UInt8(ascii: "-"):
+            true
+        default: false
+        }
+    }
+
+    /// Whether labels and host names may have it.
+    var isOfName: Bool { isOfBareKey || self == UInt8(ascii: ".") }
 }

@@ -13,15 +13,3 @@ extension NodeConfiguration {
         static let entryLimit: Int = 256
     }
 }
-
-extension ConfigurationKey {
-    static let api: [ConfigurationKey] = [
-        ConfigurationKey(
-            "api", "sources", .texts(\.api.sources, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
-        ConfigurationKey(
-            "api", "sinks", .texts(\.api.sinks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
-        ConfigurationKey(
-            "api", "webhooks",
-            .texts(\.api.webhooks, .path(mayBeEmpty: false), atMost: NodeConfiguration.API.entryLimit)),
-    ]
-}

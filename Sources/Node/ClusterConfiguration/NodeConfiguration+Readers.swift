@@ -61,7 +61,7 @@ extension NodeConfiguration {
         package var spendingLimit = 0.0
         /// Resident memory of one process.
         package var memoryByteCount = 2 << 30
-        package var sandbox = Worker.Sandbox.on
+        package var sandbox = Switch.on
         /// What a program may read besides the system's files.
         package var readable: [String] = []
 
@@ -96,37 +96,30 @@ extension ConfigurationKey {
 
     /// The keys of the table `[readers.NAME]`. They set `draftReader`, which the table's end makes a reader.
     package static func readerKeys(_ name: String) -> [ConfigurationKey] {
-        let table = "readers.\(name)"
-        return [
-            ConfigurationKey(table, "command", .texts(\.draftReader.command, .words, atMost: 64)),
-            ConfigurationKey(table, "url", .text(\.draftReader.url, .storeURL)),
-            ConfigurationKey(table, "model", .text(\.draftReader.model, .words)),
-            ConfigurationKey(table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true))),
-            ConfigurationKey(table, "preset", .oneOf(\.draftReader.preset)),
-            ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words)),
-            ConfigurationKey(table, "answer_tokens", .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000)),
-            ConfigurationKey(table, "image_side", .integerOrZero(\.draftReader.imageSidePixels, 256...32_767)),
-            ConfigurationKey(table, "answer_format", .oneOf(\.draftReader.answerFormat)),
-            ConfigurationKey(
-                table, "request", .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount)),
-            ConfigurationKey(
-                table, "omit",
-                .texts(
-                    \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount)
-            ),
-            ConfigurationKey(
-                table, "languages", .texts(\.draftReader.languages, .language(mayBeEmpty: false), atMost: 200)),
-            ConfigurationKey(table, "parallel", .integer(\.draftReader.parallelCount, 0...256)),
-            ConfigurationKey(
-                table, "page_timeout", .duration(\.draftReader.pageTimeout, .seconds(1) ... .seconds(3_600))),
-            ConfigurationKey(table, "price_per_page", .decimal(\.draftReader.pagePrice, 0...1_000)),
-            ConfigurationKey(table, "price_per_million_input_tokens", .decimal(\.draftReader.inputPrice, 0...100_000)),
-            ConfigurationKey(
-                table, "price_per_million_output_tokens", .decimal(\.draftReader.outputPrice, 0...100_000)),
-            ConfigurationKey(table, "spending_limit", .limit(\.draftReader.spendingLimit, 0...1_000_000)),
-            ConfigurationKey(table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40))),
-            ConfigurationKey(table, "sandbox", .oneOf(\.draftReader.sandbox)),
-            ConfigurationKey(table, "readable", .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64)),
+        let kinds: KeyValuePairs<String, Kind> = [
+            "command": .texts(\.draftReader.command, .words, atMost: 64),
+            "url": .text(\.draftReader.url, .storeURL),
+            "model": .text(\.draftReader.model, .words),
+            "key_file": .text(\.draftReader.keyFile, .path(mayBeEmpty: true)),
+            "preset": .oneOf(\.draftReader.preset),
+            "prompt": .text(\.draftReader.prompt, .words),
+            "answer_tokens": .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000),
+            "image_side": .integerOrZero(\.draftReader.imageSidePixels, 256...32_767),
+            "answer_format": .oneOf(\.draftReader.answerFormat),
+            "request": .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount),
+            "omit": .texts(
+                \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount),
+            "languages": .texts(\.draftReader.languages, .language(mayBeEmpty: false), atMost: 200),
+            "parallel": .integer(\.draftReader.parallelCount, 0...256),
+            "page_timeout": .duration(\.draftReader.pageTimeout, .seconds(1) ... .seconds(3_600)),
+            "price_per_page": .decimal(\.draftReader.pagePrice, 0...1_000),
+            "price_per_million_input_tokens": .decimal(\.draftReader.inputPrice, 0...100_000),
+            "price_per_million_output_tokens": .decimal(\.draftReader.outputPrice, 0...100_000),
+            "spending_limit": .limit(\.draftReader.spendingLimit, 0...1_000_000),
+            "memory": .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40)),
+            "sandbox": .oneOf(\.draftReader.sandbox),
+            "readable": .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64),
         ]
+        return kinds.map { ConfigurationKey(table: "readers.\(name)", name: $0, kind: $1) }
     }
 }

@@ -39,30 +39,3 @@ extension NodeConfiguration {
         package static let nameCount = 32
     }
 }
-
-extension ConfigurationKey {
-    static let stores: [ConfigurationKey] = [
-        ConfigurationKey("s3", "endpoint", .text(\.s3.endpoint, .storeURL)),
-        ConfigurationKey("s3", "region", .text(\.s3.region, .label(mayBeEmpty: true))),
-        ConfigurationKey("s3", "path_style", .flag(\.s3.usesPathStyle)),
-        ConfigurationKey("s3", "requester_pays", .flag(\.s3.isRequesterPays)),
-        ConfigurationKey("s3", "anonymous", .flag(\.s3.isAnonymous)),
-        ConfigurationKey("s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024)),
-        ConfigurationKey("s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL)),
-
-        ConfigurationKey("http", "per_host", .integer(\.http.perHostCount, 1...256)),
-        ConfigurationKey(
-            "http", "connect_timeout", .duration(\.http.connectTimeout, .milliseconds(100) ... .seconds(300))),
-        ConfigurationKey(
-            "http", "stall_timeout", .duration(\.http.stallTimeout, .milliseconds(100) ... .seconds(3_600))),
-        ConfigurationKey("http", "max_redirects", .integer(\.http.maxRedirects, 0...20)),
-        ConfigurationKey("http", "attempts", .integer(\.http.attempts, 1...20)),
-        ConfigurationKey("http", "credentials_file", .text(\.http.credentialsFile, .path(mayBeEmpty: true))),
-        ConfigurationKey("http", "listen", .text(\.http.listen, .address)),
-        ConfigurationKey(
-            "http", "names", .texts(\.http.names, .label(mayBeEmpty: false), atMost: NodeConfiguration.Web.nameCount)),
-        ConfigurationKey("http", "token_file", .text(\.http.tokenFile, .path(mayBeEmpty: true))),
-        ConfigurationKey("http", "certificate", .text(\.http.certificateFile, .path(mayBeEmpty: true))),
-        ConfigurationKey("http", "key", .text(\.http.certificateKeyFile, .path(mayBeEmpty: true))),
-    ]
-}

@@ -36,6 +36,9 @@ package struct NodeConfiguration: Hashable, Sendable {
 
     package init() {}
 
+    /// The value of a key that is written as "on" or "off".
+    package enum Switch: String, Hashable, CaseIterable, Sendable { case on, off }
+
     /// The cluster that this node belongs to: what all its nodes agree on, and how it is found and entered.
     package struct Cluster: Hashable, Sendable {
         package var name = "ocr"
@@ -64,11 +67,8 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var stopDeadline = Duration.seconds(30)
         /// How long a machine may bring nothing before the jobs are failed whose files are there.
         package var sourcePatience = Duration.seconds(7 * 86_400)
-        package enum Reuse: String, Hashable, CaseIterable, Sendable {
-            case on, off
-        }
         /// Whether an image that was recognised before gets the result of then.
-        package var reuse = Reuse.on
+        package var reuse = Switch.on
         /// How long all work must have been complete before the node exits by itself; zero: it never does.
         package var exitWhenIdle = Duration.zero
         /// With `exitWhenIdle`: how long a cluster without any batch waits for one; zero waits forever.
@@ -93,10 +93,7 @@ package struct NodeConfiguration: Hashable, Sendable {
 
     /// What a worker process may use.
     package struct Worker: Hashable, Sendable {
-        package enum Sandbox: String, Hashable, CaseIterable, Sendable {
-            case on, off
-        }
-        package var sandbox = Sandbox.on
+        package var sandbox = Switch.on
         /// Address space of one worker.
         package var memoryByteCount = 4 << 30
         /// Niceness, 0...19.
