@@ -119,8 +119,7 @@ final class EndpointReader: Sendable {
     private func rejection(ofAllPages message: String) -> ReaderFailure {
         let named: [String] = endpoint.dialect.requestFields.keys.filter { message.contains($0) }.sorted()
         let advice = named.isEmpty ? "" : " (set preset, or omit = \(named))"
-        return ReaderFailure(
-            .unusable, "it rejects every page, an empty one too\(advice): \(message)", isOfReader: true)
+        return .unusable("it rejects every page, an empty one too\(advice): \(message)")
     }
 
     /// Gemini lists "models/NAME" and Ollama "NAME:latest"; both accept "NAME".
@@ -138,13 +137,11 @@ final class EndpointReader: Sendable {
         let reply = try await send("GET", "/models", body: nil, limit: .seconds(10))
         guard reply.status == 200 else { throw failure(reply) }
         guard let models = try? JSONDecoder().decode(Models.self, from: Data(reply.body)) else {
-            throw ReaderFailure(
-                .unusable, "\(url.origin) does not list its models as OpenAI's API does", isOfReader: true)
+            throw .unusable("\(url.origin) does not list its models as OpenAI's API does")
         }
         guard models.data.contains(where: { Self.shortName($0.id) == Self.shortName(endpoint.model) }) else {
             let names = reply.hidden(models.data.prefix(10).map(\.id).joined(separator: ", "))
-            throw ReaderFailure(
-                .unusable, "\(url.origin) has no model '\(endpoint.model)'; it has \(names)", isOfReader: true)
+            throw .unusable("\(url.origin) has no model '\(endpoint.model)'; it has \(names)")
         }
         // A paid service would bill the probe outside its spending limit.
         guard price == ReaderPrice(), endpoint.keyFile == nil else { return }
@@ -172,10 +169,7 @@ final class EndpointReader: Sendable {
     private func completion(
         _ request: ChatRequest, until end: ContinuousClock.Instant
     ) async throws(ReaderFailure) -> (ChatCompletion, Reply) {
-        let body: [UInt8]
-        do {
-            body = try request.body
-        } catch {
+        guard let body = try? request.body else {
             throw ReaderFailure(.unreadable, "the page cannot be written as JSON")
         }
         var failures = 0
@@ -218,14 +212,13 @@ final class EndpointReader: Sendable {
         switch reply.status {
         case 300...399:
             let location = reply.hidden(reply.headers.first(name: "Location") ?? "another location")
-            return ReaderFailure(.unusable, "\(said): it points to \(location); set url to that", isOfReader: true)
+            return .unusable("\(said): it points to \(location); set url to that")
         case 401, 403:
-            return ReaderFailure(
-                .unusable,
-                "\(said): \(endpoint.keyFile == nil ? "it requires an API key; set key_file" : "it rejects the key in key_file")",
-                isOfReader: true)
+            return .unusable(
+                "\(said): \(endpoint.keyFile == nil ? "it requires an API key; set key_file" : "it rejects the key in key_file")"
+            )
         case 402, 404, 405:
-            return ReaderFailure(.unusable, "\(said): \(reply.problem)", isOfReader: true)
+            return .unusable("\(said): \(reply.problem)")
         case 500 where reply.problem.contains("token repeat limit"):
             // Ollama has stopped a model that repeats itself.
             return ReaderFailure(.loop, "\(said): \(reply.problem)")
@@ -319,9 +312,7 @@ final class EndpointReader: Sendable {
         let key =
             bytes.map { String(decoding: $0, as: UTF8.self).trimmed } ?? ""
         guard !key.isEmpty, key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            throw ReaderFailure(
-                .unusable, "key_file \(file) cannot be read, or does not contain a key on a single line",
-                isOfReader: true)
+            throw .unusable("key_file \(file) cannot be read, or does not contain a key on a single line")
         }
         return key
     }

@@ -75,52 +75,29 @@ package final class FallbackEngine: Sendable {
     private let state = Mutex(State())
 
     /// - Parameters:
+    ///   - start: how its program is started; nil is by way of the node's binary.
     ///   - directory: where it keeps what it has cost, and answers; nil keeps nothing.
     ///   - emptyPage: a file with `EmptyPage` that its program may read.
-    package convenience init(
-        _ definition: ReaderDefinition, directory: String?, emptyPage: String = "/dev/null",
+    package init(
+        _ definition: ReaderDefinition, start: ReaderStart? = nil, directory: String?, emptyPage: String = "/dev/null",
         conditions: EndpointConditions = EndpointConditions()
     ) {
-        let source: Source
         switch definition.access {
         case .command where definition.parallelCount < 1:
-            source = .unusable(
-                ReaderFailure(.unusable, "there is not enough memory for it alongside the workers", isOfReader: true))
-        case .command(let command): source = .readerPool(Self.readerPool(ReaderStart(command), definition, emptyPage))
+            source = .unusable(ReaderFailure.unusable("there is not enough memory for it alongside the workers"))
+        case .command(let command):
+            source = .readerPool(ReaderPool(definition, start ?? ReaderStart(command), emptyPage: emptyPage))
         case .endpoint(let endpoint):
             source =
                 EndpointReader(definition, endpoint, conditions).map { .endpoint($0) }
-                ?? .unusable(
-                    ReaderFailure(.unusable, "\(endpoint.url) is not an http:// or https:// URL", isOfReader: true))
+                ?? .unusable(ReaderFailure.unusable("\(endpoint.url) is not an http:// or https:// URL"))
         }
-        self.init(definition, source, directory: directory, now: conditions.retry.now)
-    }
-
-    /// With a program that is started in another way than by the node's binary.
-    package convenience init(_ definition: ReaderDefinition, start: ReaderStart, directory: String?) {
-        self.init(
-            definition, .readerPool(Self.readerPool(start, definition, "/dev/null")), directory: directory,
-            now: { .now })
-    }
-
-    private init(
-        _ definition: ReaderDefinition, _ source: Source, directory: String?,
-        now: @escaping @Sendable () -> ContinuousClock.Instant
-    ) {
         self.definition = definition
-        self.source = source
-        self.now = now
+        now = conditions.retry.now
         turns = EndpointGates(limit: max(definition.parallelCount, 1))
         responseCache = directory.map { ResponseCache(directory: "\($0)/\(definition.name).answers") }
         spending = SpendingTracker(
             file: directory.map { "\($0)/\(definition.name).spent" }, limit: definition.spendingLimit)
-    }
-
-    private static func readerPool(_ start: ReaderStart, _ definition: ReaderDefinition, _ emptyPage: String)
-        -> ReaderPool
-    {
-        ReaderPool(
-            start, limit: definition.parallelCount, pageTimeout: definition.pageTimeout, emptyPage: emptyPage)
     }
 
     /// A snapshot of the engine's page counts, cost and current problem.
@@ -245,7 +222,7 @@ package final class FallbackEngine: Sendable {
             guard case .command(let command) = definition.access, let program = command.arguments.first,
                 access(program, X_OK) == 0
             else {
-                throw ReaderFailure(.unusable, "its program does not exist, or is not executable", isOfReader: true)
+                throw .unusable("its program does not exist, or is not executable")
             }
         }
     }

@@ -39,7 +39,7 @@ package struct PageReading: Hashable, Sendable, Codable {
     /// Its words with their boxes, as `StoredPage` codes them with `text`; nil where the reader tells no boxes.
     var model: Data?
 
-    package init(text: String, confidence: Float? = nil, costMicros: Int = 0, milliseconds: Int = 0) {
+    package init(text: String, confidence: Float? = nil) {
         // Control characters of a stranger's text would reach terminals, and a form feed parts pages in exports.
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\n")
         self.text = String(
@@ -48,8 +48,6 @@ package struct PageReading: Hashable, Sendable, Codable {
                     $0 == "\n" || $0 == "\t" || $0.properties.generalCategory != .control
                 }))
         self.confidence = confidence
-        self.costMicros = costMicros
-        self.milliseconds = milliseconds
     }
 }
 
@@ -101,6 +99,9 @@ package struct ReaderFailure: Error, Hashable, Sendable, Codable {
     static let answerTooLong = ReaderFailure(
         .badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
     static let textTooLong = ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
+
+    /// The failure of a reader that can read no page until somebody repairs it.
+    static func unusable(_ message: String) -> ReaderFailure { ReaderFailure(.unusable, message, isOfReader: true) }
 
     /// Whether only a probe can tell if the page or the reader is to blame. Servers break down over single pages, too.
     var needsProbe: Bool { isOfReader || kind == .rejected || kind == .timeout }

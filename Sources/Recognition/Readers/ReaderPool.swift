@@ -51,13 +51,11 @@ final class ReaderPool: @unchecked Sendable {
     private var idle = 0
     private var isStopped = false
 
-    /// - Parameters:
-    ///   - limit: processes at the same time, 1 or more.
-    ///   - emptyPage: a file that the program may read, if possible `EmptyPage`.
-    init(_ start: ReaderStart, limit: Int, pageTimeout: Duration, emptyPage: String) {
+    /// - Parameter emptyPage: a file that the program may read, if possible `EmptyPage`.
+    init(_ definition: ReaderDefinition, _ start: ReaderStart, emptyPage: String) {
         self.start = start
-        self.limit = max(limit, 1)
-        self.pageTimeout = pageTimeout
+        limit = max(definition.parallelCount, 1)
+        pageTimeout = definition.pageTimeout
         self.emptyPage = emptyPage
     }
 
@@ -188,7 +186,7 @@ final class ReaderPool: @unchecked Sendable {
         } catch {
             process.bury()
             guard error.kind != .cancelled else { throw error }
-            throw ReaderFailure(.unusable, "it does not start, or reads no page: \(error.message)", isOfReader: true)
+            throw .unusable("it does not start, or reads no page: \(error.message)")
         }
     }
 }

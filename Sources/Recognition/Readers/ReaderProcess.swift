@@ -73,9 +73,9 @@ final class ReaderProcess {
                 start.executable, arguments: start.arguments, environment: start.environment.map { "\($0)=\($1)" })
         } catch {
             guard case .process(let code) = error else {
-                throw ReaderFailure(.unusable, "no descriptors are left for a fallback engine", isOfReader: true)
+                throw .unusable("no descriptors are left for a fallback engine")
             }
-            throw ReaderFailure(.unusable, "cannot run \(start.executable): \(code)", isOfReader: true)
+            throw .unusable("cannot run \(start.executable): \(code)")
         }
         memoryByteCount = start.memoryByteCount
     }

@@ -65,10 +65,7 @@ enum ReaderProtocol {
 
     /// What a line of the program means for the page that it was asked for.
     static func reading(_ line: [UInt8], number: Int) throws(ReaderFailure) -> PageReading {
-        let answer: Answer
-        do {
-            answer = try JSONDecoder().decode(Answer.self, from: Data(line))
-        } catch {
+        guard let answer = try? JSONDecoder().decode(Answer.self, from: Data(line)) else {
             let start = String(decoding: line.prefix(80), as: UTF8.self)
             throw ReaderFailure(.badAnswer, "the fallback engine's output is not a valid response: \(start)")
         }

@@ -30,19 +30,11 @@ package enum TextChoice {
     ///
     /// - Parameter certain: what `certain` gave for the first one.
     package static func keepsSecond(_ text: String, certain: [String]) -> Bool {
-        var found: [String: Int] = [:]
-        var hasText = false
-        for word in text.split(whereSeparator: \.isWhitespace) {
-            hasText = true
-            found[letters(of: word), default: 0] += 1
-        }
-        guard hasText else { return false }
-        var kept = 0
-        for word in certain {
-            guard let count = found[word], count > 0 else { continue }
-            found[word] = count - 1
-            kept += 1
-        }
+        let words: [Substring] = text.split(whereSeparator: \.isWhitespace)
+        guard !words.isEmpty else { return false }
+        let found = Dictionary(words.map { (letters(of: $0), 1) }, uniquingKeysWith: +)
+        let wanted = Dictionary(certain.map { ($0, 1) }, uniquingKeysWith: +)
+        let kept: Int = wanted.reduce(0) { $0 + min($1.value, found[$1.key, default: 0]) }
         return Double(kept) >= keptShare * Double(certain.count) - 1
     }
 
