@@ -14,16 +14,15 @@ struct DropCapitals: LayoutStage {
     /// Where a line is, as indices of regions, paragraphs and lines.
     private typealias Position = (region: Int, paragraph: Int, line: Int)
 
-    func apply(to given: Page, _ context: LayoutContext) -> Page {
-        var page: Page = given
-        for line in given.lines.filter({ beginsWithDropCapital($0, context.frame) }).prefix(Limits.count) {
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        for line in page.lines.filter({ beginsWithDropCapital($0, context.frame) }).prefix(Limits.count) {
             guard let own = position(in: page, where: { $0 == line }) else { continue }
             let next: Position? = position(in: page) { standsBeside($0, capitalOf: line, context.frame) }
             let target: Position = next.map { $0 < own ? $0 : own } ?? own
             page.regions[own.region].paragraphs[own.paragraph].lines.remove(at: own.line)
             page.regions[target.region].paragraphs[target.paragraph].lines.insert(joined(line), at: target.line)
         }
-        return page.replacingLines { $0 }
+        page.replaceLines { $0 }
     }
 
     private func beginsWithDropCapital(_ line: Line, _ frame: TextFrame) -> Bool {

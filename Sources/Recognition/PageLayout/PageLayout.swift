@@ -8,7 +8,7 @@ import PageModel
 
 /// One step of layout. To add one, write its file and list it in `PageLayout`.
 protocol LayoutStage: Sendable {
-    func apply(to page: Page, _ context: LayoutContext) -> Page
+    func apply(to page: inout Page, _ context: LayoutContext)
 }
 
 /// What the stages know besides the words.
@@ -82,7 +82,8 @@ package enum PageLayout {
     ///   - level: the direction of its lines, which the coordinates of `columns` follow.
     package static func arrange(scan page: Page, columns: PageRegions?, level: PagePoint) -> Page {
         let frame = TextFrame(along: level, isMirrored: page.lines.areRightToLeft)
-        let given: Page = page.replacingLines { $0.filter { !$0.words.isEmpty } }
+        var given: Page = page
+        given.replaceLines { $0.filter { !$0.words.isEmpty } }
         var arranged: Page = run(scanStages, on: given, LayoutContext(frame: frame, columns: columns))
         // A page that nothing has changed keeps Tesseract's own outputs.
         guard arranged != given else { return page }
@@ -91,6 +92,6 @@ package enum PageLayout {
     }
 
     private static func run(_ stages: [any LayoutStage], on page: Page, _ context: LayoutContext) -> Page {
-        stages.reduce(page) { $1.apply(to: $0, context) }
+        stages.reduce(into: page) { $1.apply(to: &$0, context) }
     }
 }

@@ -4,9 +4,8 @@ import PageModel
 
 extension Page {
     /// Replaces each region of text by what `change` makes of its phrases.
-    func replacingText(in frame: TextFrame, _ change: ([Phrase]) -> [Region]) -> Page {
-        var page: Page = self
-        page.regions = regions.flatMap { region in
+    mutating func replaceText(in frame: TextFrame, _ change: ([Phrase]) -> [Region]) {
+        regions = regions.flatMap { region in
             guard region.kind == .text else { return [region] }
             return change(region.phrases(in: frame)).map { part in
                 var part: Region = part
@@ -14,13 +13,11 @@ extension Page {
                 return part
             }
         }
-        return page
     }
 
     /// Replaces the lines of each paragraph or cell, and drops those that are left without any.
-    func replacingLines(where isChosen: (Region) -> Bool = { _ in true }, _ change: ([Line]) -> [Line]) -> Page {
-        var page: Page = self
-        page.regions = regions.compactMap { region in
+    mutating func replaceLines(where isChosen: (Region) -> Bool = { _ in true }, _ change: ([Line]) -> [Line]) {
+        regions = regions.compactMap { region in
             guard !region.paragraphs.isEmpty, isChosen(region) else { return region }
             var region: Region = region
             for index in region.paragraphs.indices {
@@ -29,7 +26,6 @@ extension Page {
             region.paragraphs.removeAll(where: \.lines.isEmpty)
             return region.paragraphs.isEmpty ? nil : region
         }
-        return page
     }
 }
 

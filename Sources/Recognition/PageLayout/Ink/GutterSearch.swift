@@ -4,33 +4,25 @@
 
 import PageModel
 
-/// A part of the grid with one span of columns in each of its rows.
-struct Zone {
-    var top: Int
-    var spans: [Range<Int>]
+/// One value for each of some consecutive rows of the grid.
+struct RowValues<Value> {
+    let top: Int
+    let values: [Value]
 
-    var rows: Range<Int> { top..<top + spans.count }
+    var rows: Range<Int> { top..<top + values.count }
 
-    subscript(row: Int) -> Range<Int> { spans[row - top] }
+    subscript(row: Int) -> Value { values[row - top] }
 
-    func part(_ rows: Range<Int>) -> Zone {
-        Zone(top: rows.lowerBound, spans: Array(spans[rows.lowerBound - top..<rows.upperBound - top]))
+    func part(_ rows: Range<Int>) -> RowValues {
+        RowValues(top: rows.lowerBound, values: Array(values[rows.lowerBound - top..<rows.upperBound - top]))
     }
 }
+
+/// A part of the grid with one span of columns in each of its rows.
+typealias Zone = RowValues<Range<Int>>
 
 /// A path between two columns, with one position in each of its rows.
-struct Gutter {
-    var top: Int
-    var columns: [Int]
-
-    var rows: Range<Int> { top..<top + columns.count }
-
-    subscript(row: Int) -> Int { columns[row - top] }
-
-    func part(_ rows: Range<Int>) -> Gutter {
-        Gutter(top: rows.lowerBound, columns: Array(columns[rows.lowerBound - top..<rows.upperBound - top]))
-    }
-}
+typealias Gutter = RowValues<Int>
 
 struct GutterSearch {
     /// In cells.
@@ -122,7 +114,7 @@ struct GutterSearch {
             let x: Int = path[min(max(row, top), bottom - 1)]
             return min(max(x, zone[row].lowerBound), zone[row].upperBound)
         }
-        return Gutter(top: rows.lowerBound, columns: columns)
+        return Gutter(top: rows.lowerBound, values: columns)
     }
 
     /// Where to cut a zone across at a gutter's end: in the nearest row that runs between lines.
@@ -194,13 +186,13 @@ struct GutterSearch {
 
     /// - Parameter inner: for each row, from its first long run to its last.
     private func bestPath(in zone: Zone, inner: [Range<Int>?]) -> Gutter? {
-        guard let left = zone.spans.map(\.lowerBound).min(), let right = zone.spans.map(\.upperBound).max() else {
+        guard let left = zone.values.map(\.lowerBound).min(), let right = zone.values.map(\.upperBound).max() else {
             return nil
         }
         // With a border, so that each cell has three above it.
-        var sums = Grid<Float>(width: right - left + 2, height: zone.spans.count + 1, repeating: 0)
+        var sums = Grid<Float>(width: right - left + 2, height: zone.values.count + 1, repeating: 0)
         var best: (x: Int, y: Int, sum: Float) = (0, 0, 0)
-        for (index, span) in zone.spans.enumerated() {
+        for (index, span) in zone.values.enumerated() {
             let near = inner[max(index - InkMasks.unit, 0)..<min(index + InkMasks.unit + 1, inner.count)].joinedBounds
             let (first, last) = (near.lowerBound + Lengths.run, near.upperBound - Lengths.run)
             for column in span {
@@ -218,7 +210,7 @@ struct GutterSearch {
             y -= 1
             let side: Int = sums[x - 1, y] > sums[x + 1, y] ? x - 1 : x + 1
             if sums[side, y] + Gains.step > sums[x, y] { x = side }
-            if sums[x, y] <= 0 { return Gutter(top: zone.top + y, columns: columns.reversed()) }
+            if sums[x, y] <= 0 { return Gutter(top: zone.top + y, values: columns.reversed()) }
         }
     }
 }

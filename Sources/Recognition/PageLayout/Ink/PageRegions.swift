@@ -5,24 +5,6 @@
 
 import PageModel
 
-/// How a part of the page is divided.
-indirect enum Division: Sendable {
-    /// With its number, from 0.
-    case region(Int)
-    case stack(upper: Division, lower: Division)
-    case columns(left: Division, right: Division)
-
-    /// The numbers of its regions, in reading order.
-    func regions(isRightToLeft: Bool) -> [Int] {
-        switch self {
-        case .region(let number): [number]
-        case .stack(let upper, let lower): [upper, lower].flatMap { $0.regions(isRightToLeft: isRightToLeft) }
-        case .columns(let left, let right):
-            (isRightToLeft ? [right, left] : [left, right]).flatMap { $0.regions(isRightToLeft: isRightToLeft) }
-        }
-    }
-}
-
 /// The regions of a page that is set in columns.
 package struct PageRegions: Sendable {
     /// A page with more is divided no further. Each adds up to three regions, whose numbers must fit into a byte.
@@ -33,24 +15,23 @@ package struct PageRegions: Sendable {
     /// For each region the box around its lines, without the edge of the book; nil for one without text.
     package let bodies: [PageBox?]
     let shapes: [TextShape]
-    let division: Division
+    /// The numbers of the regions in the reading order of right-to-left text. They ascend in that of other text.
+    let rightToLeftOrder: [Int]
     private let grid: Grid<UInt8>
 
     /// Nil for a page with one column, or with only the columns of tables.
     package init?(_ ink: PageInk) {
         guard let masks = InkMasks(ink) else { return nil }
         var trial = Divider(masks, choose: GutterSearch(masks).best)
-        _ = trial.divide(trial.page)
         var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
         if case let fewer = test.withoutChannels, fewer.count < trial.gutters.count {
             trial = Divider(masks) { zone in Self.longest(of: fewer, in: zone) }
-            _ = trial.divide(trial.page)
             test = GutterTest(trial.gutters, between: trial.zones, in: masks)
         }
         let gutters: [Gutter] = test.accepted
         guard !gutters.isEmpty else { return nil }
-        var divider = Divider(masks) { zone in Self.longest(of: gutters, in: zone) }
-        division = divider.divide(divider.page)
+        let divider = Divider(masks) { zone in Self.longest(of: gutters, in: zone) }
+        rightToLeftOrder = divider.rightToLeftOrder
         var grid = Grid<UInt8>(width: masks.text.width, height: masks.text.height, repeating: 0)
         for (number, zone) in divider.zones.enumerated() {
             for row in zone.rows { grid.fill(zone[row], row..<row + 1, with: UInt8(number)) }
@@ -78,33 +59,32 @@ package struct PageRegions: Sendable {
     }
 }
 
-/// Divides zones at the gutters that `choose` gives.
+/// Divides a page at the gutters that `choose` gives.
 private struct Divider {
-    let masks: InkMasks
-    let choose: (Zone) -> Gutter?
+    private let choose: (Zone) -> Gutter?
     /// By the numbers of their regions.
     private(set) var zones: [Zone] = []
     private(set) var gutters: [Gutter] = []
+    private(set) var rightToLeftOrder: [Int] = []
 
-    init(_ masks: InkMasks, choose: @escaping (Zone) -> Gutter?) { (self.masks, self.choose) = (masks, choose) }
+    init(_ masks: InkMasks, choose: @escaping (Zone) -> Gutter?) {
+        self.choose = choose
+        let page = Zone(top: 0, values: Array(repeating: 0..<masks.text.width, count: masks.text.height))
+        rightToLeftOrder = divide(page)
+    }
 
-    var page: Zone { Zone(top: 0, spans: Array(repeating: 0..<masks.text.width, count: masks.text.height)) }
-
-    mutating func divide(_ zone: Zone) -> Division {
+    /// Returns the numbers of the zone's regions, in the reading order of right-to-left text.
+    private mutating func divide(_ zone: Zone) -> [Int] {
         guard gutters.count < PageRegions.gutterLimit, let gutter = choose(zone) else {
             zones.append(zone)
-            return .region(zones.count - 1)
+            return [zones.count - 1]
         }
         gutters.append(gutter)
         let (top, bottom) = (gutter.rows.lowerBound, gutter.rows.upperBound)
-        let upper: Division? = top > zone.top ? divide(zone.part(zone.top..<top)) : nil
-        let left: Division = divide(Zone(top: top, spans: gutter.rows.map { zone[$0].lowerBound..<gutter[$0] }))
-        let right: Division = divide(Zone(top: top, spans: gutter.rows.map { gutter[$0]..<zone[$0].upperBound }))
-        var division: Division = .columns(left: left, right: right)
-        if bottom < zone.rows.upperBound {
-            let lower: Division = divide(zone.part(bottom..<zone.rows.upperBound))
-            division = .stack(upper: division, lower: lower)
-        }
-        return upper.map { .stack(upper: $0, lower: division) } ?? division
+        let upper: [Int] = top > zone.top ? divide(zone.part(zone.top..<top)) : []
+        let left: [Int] = divide(Zone(top: top, values: gutter.rows.map { zone[$0].lowerBound..<gutter[$0] }))
+        let right: [Int] = divide(Zone(top: top, values: gutter.rows.map { gutter[$0]..<zone[$0].upperBound }))
+        let lower: [Int] = bottom < zone.rows.upperBound ? divide(zone.part(bottom..<zone.rows.upperBound)) : []
+        return upper + right + left + lower
     }
 }

@@ -20,8 +20,8 @@ struct AlignedTables: LayoutStage {
         var cells: [[Phrase]] { phrases.overlapping(from: \.box.left, to: { $0.box.right + Phrase.space * $0.size }) }
     }
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        page.replacingText(in: context.frame) { phrases in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        page.replaceText(in: context.frame) { phrases in
             let tiers: [Tier] = tiers(of: phrases)
             var (regions, done): ([Region], Int) = ([], 0)
             // Two tables may claim the same wrapped line.

@@ -6,13 +6,11 @@
 import PageModel
 
 struct BlockOrder: LayoutStage {
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard page.regions.count <= Blocks.countLimit else { return page }
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        guard page.regions.count <= Blocks.countLimit else { return }
         let boxes: [PageBox] = page.regions.map { $0.phrases(in: context.frame).box }
         let areTall: [Bool] = page.regions.map { $0.phrases(in: context.frame).consecutiveRows.count > 1 }
-        var ordered: Page = page
-        ordered.regions = order(Array(boxes.indices), boxes, areTall).map { page.regions[$0] }
-        return ordered
+        page.regions = order(Array(boxes.indices), boxes, areTall).map { page.regions[$0] }
     }
 
     /// - Parameter blocks: indices of `boxes`, which are in the order of drawing.

@@ -8,23 +8,18 @@ struct Blocks: LayoutStage {
     /// Ems by which a phrase may stand above the one before it, as in a formula or a row of turned headings.
     private static let highestRise: Double = 1.5
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        page.replacingText(in: context.frame) { phrases in Self.ranges(in: phrases).map { Region(phrases[$0]) } }
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        page.replaceText(in: context.frame) { phrases in Self.blocks(of: phrases).map { Region($0) } }
     }
 
-    /// Those of each block.
-    private static func ranges(in phrases: [Phrase]) -> [Range<Int>] {
-        var starts: [Int] = []
-        var row: PageBox?
-        for (index, phrase) in phrases.enumerated() {
-            if let open = row, continuesRow(phrases[index - 1], with: phrase) {
-                row = open.union(phrase.box)
-                continue
-            }
-            if row.map({ isNextLine(phrase, below: $0) }) != true { starts.append(index) }
-            row = phrase.box
+    /// The phrases of each block.
+    private static func blocks(of phrases: [Phrase]) -> [ArraySlice<Phrase>] {
+        guard var row = phrases.first?.box else { return [] }
+        return phrases.runs { last, next in
+            let isInRow: Bool = continuesRow(last, with: next)
+            defer { row = isInRow ? row.union(next.box) : next.box }
+            return isInRow || isNextLine(next, below: row)
         }
-        return zip(starts, starts.dropFirst() + [phrases.count]).map { $0..<$1 }
     }
 
     private static func continuesRow(_ last: Phrase, with next: Phrase) -> Bool {

@@ -10,7 +10,7 @@ struct ColumnNumbers: LayoutStage {
         static let narrowestProse: Double = 8
     }
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
+    func apply(to page: inout Page, _ context: LayoutContext) {
         let phrases: [[Phrase]] = page.regions.map { $0.phrases(in: context.frame) }
         let boxes: [PageBox] = phrases.map(\.box)
         let columns: [[Int]] = boxes.indices.groups { column, next in
@@ -19,12 +19,10 @@ struct ColumnNumbers: LayoutStage {
         }
         let prose: [PageBox] = columns.map { $0.flatMap { phrases[$0] } }
             .filter { $0.count >= Limits.leastLines && $0.share(where: continuesSentence) >= Share.most }.map(\.box)
-        guard zip(prose, prose.dropFirst()).contains(where: { $0.intersection($1).height > 0 }) else { return page }
-        var numbered: Page = page
+        guard zip(prose, prose.dropFirst()).contains(where: { $0.intersection($1).height > 0 }) else { return }
         for (number, column) in columns.enumerated() {
-            for index in column { numbered.regions[index].pageColumn = number + 1 }
+            for index in column { page.regions[index].pageColumn = number + 1 }
         }
-        return numbered
     }
 
     /// Whether a line is long, and begins with a letter that is no capital. In German, two thirds of all lines do.

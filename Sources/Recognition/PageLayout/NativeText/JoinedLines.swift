@@ -3,8 +3,8 @@
 import PageModel
 
 struct JoinedLines: LayoutStage {
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        page.replacingLines { lines in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        page.replaceLines { lines in
             lines.map { Phrase($0, in: context.frame) }.consecutiveRows
                 .flatMap { $0.groups { !$0[$0.count - 1].isOverprinted(by: $1) } }
                 .map { line(of: $0) }

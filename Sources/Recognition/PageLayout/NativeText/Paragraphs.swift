@@ -31,8 +31,8 @@ struct Paragraphs: LayoutStage {
         var wraps: Bool { !isBreak && !hasRoom && !hasStop }
     }
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        page.replacingText(in: context.frame) { lines in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        page.replaceText(in: context.frame) { lines in
             let steps: [Step] = [Step()] + steps(between: lines, context.frame) + [Step()]
             let indents: Indents = indents(of: steps)
             let paragraphs: [[Int]] = lines.indices.groups { paragraph, next in

@@ -3,19 +3,17 @@
 import PageModel
 
 struct RowOrder: LayoutStage {
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
+    func apply(to page: inout Page, _ context: LayoutContext) {
         let tables: [Region] = page.regions.filter { $0.kind == .table }
             .sorted { context.frame.box($0.box).top < context.frame.box($1.box).top }
         var rows: ArraySlice<[Phrase]> = page.regions.filter { $0.kind == .text }
             .flatMap { $0.phrases(in: context.frame) }.sortedRows[...]
-        var ordered: Page = page
-        ordered.regions = []
+        page.regions = []
         for table in tables {
             let above: ArraySlice<[Phrase]> = rows.prefix { $0.box.top < context.frame.box(table.box).top }
-            ordered.regions += above.isEmpty ? [table] : [Region(above.joined()), table]
+            page.regions += above.isEmpty ? [table] : [Region(above.joined()), table]
             rows = rows.dropFirst(above.count)
         }
-        if !rows.isEmpty { ordered.regions.append(Region(rows.joined())) }
-        return ordered
+        if !rows.isEmpty { page.regions.append(Region(rows.joined())) }
     }
 }

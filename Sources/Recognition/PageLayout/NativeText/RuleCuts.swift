@@ -3,9 +3,9 @@
 import PageModel
 
 struct RuleCuts: LayoutStage {
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard !context.rules.vertical.isEmpty else { return page }
-        return page.replacingLines { $0.flatMap { parts(of: $0, context) } }
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        guard !context.rules.vertical.isEmpty else { return }
+        page.replaceLines { $0.flatMap { parts(of: $0, context) } }
     }
 
     private func parts(of line: Line, _ context: LayoutContext) -> [Line] {

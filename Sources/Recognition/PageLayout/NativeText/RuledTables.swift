@@ -12,8 +12,8 @@ struct RuledTables: LayoutStage {
 
     private typealias Entry = (phrase: Phrase, column: Int)
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        grids(of: context.rules).reduce(page) { page, grid in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        for grid in grids(of: context.rules) {
             var (regions, members, position): ([Region], [Phrase], Int?) = ([], [], nil)
             for region in page.regions {
                 guard region.kind == .text, context.frame.box(region.box).intersection(grid).area > 0 else {
@@ -35,11 +35,9 @@ struct RuledTables: LayoutStage {
                 }
             }
             guard let position, let table = table(of: members, in: grid, context.rules), table.isCredibleTable else {
-                return page
+                continue
             }
-            var changed: Page = page
-            changed.regions = regions[..<position] + [table] + regions[position...]
-            return changed
+            page.regions = regions[..<position] + [table] + regions[position...]
         }
     }
 

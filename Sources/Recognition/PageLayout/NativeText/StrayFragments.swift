@@ -7,8 +7,8 @@ struct StrayFragments: LayoutStage {
     /// The larger size over the smaller. A superscript differs by less, a drop capital or a watermark by more.
     private static let sizeRatio: Double = 2
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        page.replacingText(in: context.frame) { phrases in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        page.replaceText(in: context.frame) { phrases in
             var rows = DisjointSets(count: phrases.count)
             for case (let index, let neighbour?) in Phrase.leftNeighbours(in: phrases).enumerated()
             where touches(phrases[neighbour], phrases[index], context.rules) {

@@ -16,14 +16,12 @@ struct ColumnOrder: LayoutStage {
         let column: Int
     }
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard let columns = context.columns else { return page }
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        guard let columns = context.columns else { return }
         let members: [Int: [Item]] = Dictionary(grouping: items(of: page, in: columns, context.frame), by: \.column)
-        let filled: [[Item]] = columns.division.regions(isRightToLeft: context.frame.isMirrored).compactMap {
-            members[$0]
-        }
-        var ordered: Page = page
-        ordered.regions = filled.enumerated().flatMap { number, column in
+        let order: [Int] = context.frame.isMirrored ? columns.rightToLeftOrder : Array(0..<columns.count)
+        let filled: [[Item]] = order.compactMap { members[$0] }
+        let ordered: [Region] = filled.enumerated().flatMap { number, column in
             column.map(\.box).downward.map { column[$0] }.groups { $0[0].source.region == $1.source.region }.map {
                 items in
                 var region: Region = region(of: items, from: page.regions[items[0].source.region])
@@ -31,8 +29,7 @@ struct ColumnOrder: LayoutStage {
                 return region
             }
         }
-        ordered.regions += page.regions.filter(\.paragraphs.isEmpty)
-        return ordered
+        page.regions = ordered + page.regions.filter(\.paragraphs.isEmpty)
     }
 
     private func items(of page: Page, in columns: PageRegions, _ frame: TextFrame) -> [Item] {

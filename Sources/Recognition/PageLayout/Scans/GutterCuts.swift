@@ -3,9 +3,9 @@
 import PageModel
 
 struct GutterCuts: LayoutStage {
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard let columns = context.columns else { return page }
-        return page.replacingLines(where: { $0.kind != .table }) { lines in
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        guard let columns = context.columns else { return }
+        page.replaceLines(where: { $0.kind != .table }) { lines in
             lines.flatMap { $0.isLevel ? parts(of: $0, in: columns, context.frame.unmirrored) : [$0] }
         }
     }

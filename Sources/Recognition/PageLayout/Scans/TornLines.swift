@@ -10,8 +10,8 @@ struct TornLines: LayoutStage {
         static let widestSpace: Double = 2
     }
 
-    func apply(to page: Page, _ context: LayoutContext) -> Page {
-        guard let columns = context.columns else { return page }
+    func apply(to page: inout Page, _ context: LayoutContext) {
+        guard let columns = context.columns else { return }
         let given: [Line] = page.regions.filter { $0.kind != .table }.flatMap { $0.paragraphs.flatMap(\.lines) }
         var boxes: [PageBox] = given.map { context.frame.box(around: $0.words) }
         var lines: [Line?] = given
@@ -27,7 +27,7 @@ struct TornLines: LayoutStage {
             (lines[index], boxes[head]) = (nil, boxes[head].union(boxes[index]))
         }
         var remaining: ArraySlice<Line?> = lines[...]
-        return page.replacingLines(where: { $0.kind != .table }) { $0.compactMap { _ in remaining.removeFirst() } }
+        page.replaceLines(where: { $0.kind != .table }) { $0.compactMap { _ in remaining.removeFirst() } }
     }
 
     private func continues(_ head: PageBox, with piece: PageBox) -> Bool {
