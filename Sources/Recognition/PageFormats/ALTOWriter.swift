@@ -12,18 +12,12 @@ struct ALTOWriter {
     private let placement: PagePlacement
     /// For each line, its first word, unless it opens a cell of a table, in which no word continues.
     private let continuations: [Word?]
-    private var text: Markup = ""
+    private(set) var text: Markup = ""
     private var counts: (regions: Int, tables: Int, paragraphs: Int, lines: Int, words: Int) = (0, 0, 0, 0, 0)
     /// The word whose second part comes next.
     private var divided: String?
 
-    static func page(_ page: Page, in placement: PagePlacement) -> Markup {
-        var writer = ALTOWriter(page, placement)
-        writer.addPage()
-        return writer.text
-    }
-
-    private init(_ page: Page, _ placement: PagePlacement) {
+    init(_ page: Page, in placement: PagePlacement) {
         (self.page, self.placement) = (page, placement)
         continuations = page.regions.flatMap { region in
             let isTable: Bool = region.kind == .table
@@ -31,22 +25,21 @@ struct ALTOWriter {
                 paragraph.lines.enumerated().map { index, line in isTable && index == 0 ? nil : line.words.first }
             }
         }
+        addPage()
     }
 
     private mutating func addPage() {
         let size: Markup = "WIDTH=\"\(placement.width)\" HEIGHT=\"\(placement.height)\""
         text += "\t\t<Page \(size) PHYSICAL_IMG_NR=\"\(page.number)\" ID=\"page_\(page.number)\""
         text += "\(rotation(placement.leftDegrees))>\n\t\t\t<PrintSpace HPOS=\"0\" VPOS=\"0\" \(size)>\n"
-        var rest: ArraySlice<Region> = page.regions[...]
-        while let first = rest.first {
-            let column: ArraySlice<Region> = rest.prefix { $0.pageColumn == first.pageColumn }
-            rest.removeFirst(column.count)
-            if let number = first.pageColumn {
+        for column in page.regions.runs(continuing: { $0.pageColumn == $1.pageColumn }) {
+            let number: Int? = column.first?.pageColumn
+            if let number {
                 let box = PageBox(around: column.map(\.box))
                 text += "\t\t\t\t<ComposedBlock \(attributes("region_\(number)", box)) TYPE=\"region\">\n"
             }
             for region in column { add(region) }
-            if first.pageColumn != nil { text += "\t\t\t\t</ComposedBlock>\n" }
+            if number != nil { text += "\t\t\t\t</ComposedBlock>\n" }
         }
         text += "\t\t\t</PrintSpace>\n\t\t</Page>\n"
     }

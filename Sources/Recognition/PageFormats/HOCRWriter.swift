@@ -9,25 +9,15 @@ struct HOCRWriter {
     private let scale: (across: Double, down: Double)
     /// Whether the numbers are written as Tesseract found them.
     private let isUnmoved: Bool
-    private var text: Markup = ""
+    private(set) var text: Markup = ""
     private var counts: (blocks: Int, paragraphs: Int, lines: Int, words: Int, symbols: Int) = (0, 0, 0, 0, 0)
 
-    static func page(_ page: Page, in placement: PagePlacement, image: String) -> Markup {
-        var writer = HOCRWriter(number: page.number, placement: placement)
-        writer.add(page, image: image)
-        return writer.text
-    }
-
-    private init(number: Int, placement: PagePlacement) {
-        (self.number, self.placement) = (number, placement)
+    init(_ page: Page, in placement: PagePlacement, image: String) {
+        (number, self.placement) = (page.number, placement)
         let map: PageMap = placement.map(at: (0, 0))
         scale = ((map.a * map.a + map.b * map.b).squareRoot(), (map.c * map.c + map.d * map.d).squareRoot())
         let isUpright: Bool = !placement.isRotated && placement.leftDegrees == 0 && placement.rightDegrees == 0
         isUnmoved = isUpright && scale == (1, 1)
-    }
-
-    private mutating func add(_ page: Page, image: String) {
-        let map: PageMap = placement.map(at: (0, 0))
         let (x, y): (Double, Double) = abs(map.b) > abs(map.a) ? (scale.down, scale.across) : (scale.across, scale.down)
         let resolution = Double(page.resolution)
         text += "  <div class='ocr_page' id='page_\(number)' title='image \"\(image)\"; "

@@ -34,8 +34,8 @@ package enum PageFormat: String, CaseIterable, Sendable {
     package func written(_ stored: StoredPage, image: String? = nil) -> [UInt8] {
         let (page, placement): (Page, PagePlacement) = (stored.page, stored.geometry.output)
         return switch self {
-        case .hocr: HOCRWriter.page(page, in: placement, image: image ?? "unknown").bytes
-        case .alto: ALTOWriter.page(page, in: placement).bytes
+        case .hocr: HOCRWriter(page, in: placement, image: image ?? "unknown").text.bytes
+        case .alto: ALTOWriter(page, in: placement).text.bytes
         case .page: PAGEWriter.page(page, in: stored.geometry.file, image: image ?? "unknown").bytes
         case .tsv: TSVWriter.page(page, in: placement).bytes
         case .words: WordsWriter.page(page, in: placement).bytes

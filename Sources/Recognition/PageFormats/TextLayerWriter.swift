@@ -86,13 +86,7 @@ struct TextLayerWriter {
             default: false
             }
         }
-        var (rest, shown): (ArraySlice<Unicode.Scalar>, [ArraySlice<Unicode.Scalar>]) = (word[...], [])
-        while !rest.isEmpty {
-            let count: Int = max(rest.prefix(while: keepsOrder).count, 1)
-            shown.append(rest.prefix(count))
-            rest.removeFirst(count)
-        }
-        return Array(shown.reversed().joined())
+        return Array(word.runs { keepsOrder($0) && keepsOrder($1) }.reversed().joined())
     }
 
     /// With its words in order. Of two that lie one above the other, the first would be squeezed to nothing, so each of
