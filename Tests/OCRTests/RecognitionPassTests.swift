@@ -109,9 +109,11 @@ struct RecognitionPassTests {
                 var outputs = OutputCollector(profile.outputs)
                 var pass = ocr_look()
                 (pass.page, pass.certain_confidence) = (page.image, certain)
+                let job = PageJob(
+                    number: 1, language: "eng", directory: engine.tessdata, profile: profile,
+                    limits: RecognitionLimits(), deadline: ProcessorClock.now + .seconds(60))
                 let reading = try engine.read(
-                    ocr_image_prepared(page.image, 2), of: page, number: 1, profile: profile, remaining: .seconds(60),
-                    pass: pass, resolution: 600)
+                    ocr_image_prepared(page.image, 2), of: page, job, pass: pass, resolution: 600)
                 let model = try reading.model()
                 try outputs.take(StoredPage(model))
                 return (

@@ -153,8 +153,7 @@ extension Recogniser {
     private func readPlain(
         _ image: OpaquePointer?, of page: borrowing DecodedPage, with engine: Engine, _ job: PageJob
     ) throws(Failure) -> RecognisedPage {
-        let reading: PageReading = try engine.read(
-            image, of: page, number: job.number, profile: job.profile, remaining: job.remaining)
+        let reading: PageReading = try engine.read(image, of: page, job)
         return (try reading.model(), reading, PageEnhancement(), nil, nil)
     }
 }

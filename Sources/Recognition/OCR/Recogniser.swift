@@ -226,15 +226,13 @@ package final class Recogniser {
             throw Failure(.languageUnavailable, "malformed language specification")
         }
         // Without this model Tesseract would skip the detection that was asked for, with a warning that nobody sees.
-        if mode == 1 || mode == 12, !ModelDirectory.hasOrientationModel(in: directory) {
-            throw ModelDirectory.orientationModelMissing(in: directory, for: "page segmentation mode \(mode)")
-        }
-        if mode == 1 || mode == 12, !soundDetectors.contains(directory) {
-            _ = try OrientationDetector(tessdata: directory)
+        if mode == 1 || mode == 12 {
+            try ModelDirectory.requireOrientationModel(in: directory, for: "page segmentation mode \(mode)")
+            if !soundDetectors.contains(directory) { _ = try OrientationDetector(tessdata: directory) }
             soundDetectors.insert(directory)
         }
-        if profile.requiresDetector, !ModelDirectory.hasOrientationModel(in: tessdata) {
-            throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
+        if profile.requiresDetector {
+            try ModelDirectory.requireOrientationModel(in: tessdata, for: "finding out how pages lie")
         }
     }
 
@@ -257,10 +255,15 @@ package final class Recogniser {
     /// A handle that failed is not used again.
     func forget(_ engine: Engine) { engines.removeAll { $0 === engine } }
 
-    /// The detector, loaded at its first use; nil if its model is not installed.
-    func orientationDetector() throws(Failure) -> OrientationDetector? {
+    /// Asks the detector, which is loaded at its first use. Nil also if its model is not installed.
+    func detect(in image: OpaquePointer?, letterLimit: Int) throws(Failure) -> OrientationDetector.Detection? {
         if detector == nil, try detectorModel() != nil { detector = try OrientationDetector(tessdata: tessdata) }
-        return detector
+        do throws(Failure) {
+            return try detector?.detect(in: image, letterLimit: letterLimit)
+        } catch {
+            detector = nil
+            throw error
+        }
     }
 
     /// "osd:<16 hexadecimal digits>"; nil if that model is not installed.
@@ -270,8 +273,6 @@ package final class Recogniser {
         }
         return detectorDigest.map { "osd:\($0)" }
     }
-
-    func forgetDetector() { detector = nil }
 
     /// The line model, loaded at its first use.
     ///

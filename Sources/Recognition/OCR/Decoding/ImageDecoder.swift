@@ -49,41 +49,39 @@ struct ImageDecoder {
         self.limits = limits
         self.isAsStored = isAsStored
         format = try ImageFormat.identify(bytes)
-        let count: Int
         switch format {
         case .tiff:
             let directories = try TIFFFile(bytes).pages(limits: limits)
             plan = .directories(directories)
-            count = directories.count
+            pageCount = directories.count
         case .pdf:
             let document = try PDFDocument(bytes, resolution: resolution, limits: limits)
             try document.requirePages()
             plan = .document(document)
-            count = document.pageCount
+            pageCount = document.pageCount
         case .jpegXL, .heic, .avif, .djvu:
             let file = try OptionalFormat(bytes, as: format, limits: limits)
             plan = .optional(file)
-            count = file.pageCount
+            pageCount = file.pageCount
         case .zip, .tar, .gzip:
             let members: ArchiveIndex
             if let index { members = index } else { members = try ArchiveIndex(bytes, as: format, limits: limits) }
             plan = .archive(ArchivePages(members, of: bytes, resolution: resolution, limits: limits, opened: opened))
-            count = members.pageCount
+            pageCount = members.pageCount
         default:
             var header = try ImageHeader.read(bytes, as: format, limits: limits)
             if isAsStored { header.orientation = .upright }
             plan = .single(header)
-            count = 1
+            pageCount = 1
         }
-        pageCount = count
-        switch range == .all ? narrow(count) : range {
+        switch range == .all ? narrow(pageCount) : range {
         case .all:
-            pageNumbers = 1...count
+            pageNumbers = 1...pageCount
         case .pages(let first, let last):
-            guard first >= 1, first <= last, first <= count else {
-                throw Failure(.undecodable, "pages \(first) to \(last) were asked for; the file has \(count)")
+            guard first >= 1, first <= last, first <= pageCount else {
+                throw Failure(.undecodable, "pages \(first) to \(last) were asked for; the file has \(pageCount)")
             }
-            pageNumbers = first...min(last, count)
+            pageNumbers = first...min(last, pageCount)
         }
         // Of several pages one that is too large costs only itself.
         if pageNumbers.count == 1 { try check(page: pageNumbers.lowerBound) }
@@ -95,9 +93,9 @@ struct ImageDecoder {
     func check(page number: Int) throws(Failure) {
         switch plan {
         case .single, .archive: break
-        case .optional(let file): try file.check(page: number, limits: limits)
+        case .optional(let file): try file.check(page: number)
         case .directories(let directories): try directories[number - 1].check(limits: limits)
-        case .document(let document): _ = try document.standardRendering(ofPage: number, limits: limits)
+        case .document(let document): _ = try document.standardRendering(ofPage: number)
         }
     }
 
@@ -172,8 +170,8 @@ struct ImageDecoder {
             copy.copyMemory(from: bytes)
             copy[offset] = 1
             return try decodeTIFF(directory, from: UnsafeRawBufferPointer(copy))
-        case .document(let document): return try document.render(page: number, limits: limits)
-        case .optional(let file): return try file.decode(page: number, limits: limits)
+        case .document(let document): return try document.render(page: number)
+        case .optional(let file): return try file.decode(page: number)
         case .archive:
             let (decoder, own) = try source(ofPage: number)
             return try decoder.decode(page: own)

@@ -7,6 +7,7 @@ import ClusterModel
 final class OptionalFormat {
     private let handle: OpaquePointer
     private let format: ImageFormat
+    private let limits: RecognitionLimits
 
     /// Loads the libraries that are installed. Call it before a sandbox forbids to load code.
     static func loadLibraries() {
@@ -31,6 +32,7 @@ final class OptionalFormat {
         }
         self.handle = handle
         self.format = format
+        self.limits = limits
         guard pageCount > 0 else { throw Failure(.undecodable, "\(format.rawValue): the file has no image") }
         guard pageCount <= limits.maximumPages else {
             throw Failure(.tooManyPages, "more than \(limits.maximumPages) pages ([limits] max_pages)")
@@ -45,7 +47,7 @@ final class OptionalFormat {
     ///
     /// - Throws: `undecodable`, `tooManyPixels`.
     @discardableResult
-    func check(page number: Int, limits: RecognitionLimits) throws(Failure) -> Int {
+    func check(page number: Int) throws(Failure) -> Int {
         var size: (width: Int32, height: Int32) = (0, 0)
         guard ocr_coded_size(handle, Int32(number - 1), &size.width, &size.height) else {
             throw Failure(.undecodable, "\(format.rawValue): the page is damaged, cut off, or in another file")
@@ -55,9 +57,9 @@ final class OptionalFormat {
     }
 
     /// - Throws: `undecodable`, `tooManyPixels`, `outOfMemory`.
-    func decode(page number: Int, limits: RecognitionLimits) throws(Failure) -> DecodedPage {
+    func decode(page number: Int) throws(Failure) -> DecodedPage {
         // The decoder's own samples, the page, and Tesseract's copy.
-        try ImageDecoder.reserve(12 * (try check(page: number, limits: limits)))
+        try ImageDecoder.reserve(12 * (try check(page: number)))
         var message = [CChar](repeating: 0, count: 300)
         guard let image = ocr_coded_decode(handle, Int32(number - 1), &message, message.count) else {
             throw Failure(.undecodable, "\(format.rawValue): \(ImageDecoder.text(message))")

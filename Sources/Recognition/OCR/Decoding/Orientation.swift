@@ -13,39 +13,28 @@ struct Orientation: Hashable, Sendable {
 }
 
 extension Orientation {
+    /// By the values of tag 274.
+    private static let tagged: [Int: (quarterTurns: Int, isMirrored: Bool)] = [
+        2: (0, true), 3: (2, false), 4: (2, true), 5: (1, true), 6: (1, false), 7: (3, true), 8: (3, false),
+    ]
+
     /// From the value of tag 274; anything but 2...8 is upright.
-    init(tagValue: Int) {
-        switch tagValue {
-        case 2: self.init(quarterTurns: 0, isMirrored: true)
-        case 3: self.init(quarterTurns: 2, isMirrored: false)
-        case 4: self.init(quarterTurns: 2, isMirrored: true)
-        case 5: self.init(quarterTurns: 1, isMirrored: true)
-        case 6: self.init(quarterTurns: 1, isMirrored: false)
-        case 7: self.init(quarterTurns: 3, isMirrored: true)
-        case 8: self.init(quarterTurns: 3, isMirrored: false)
-        default: self.init(quarterTurns: 0, isMirrored: false)
-        }
-    }
+    init(tagValue: Int) { (quarterTurns, isMirrored) = Self.tagged[tagValue] ?? (0, false) }
 
     /// From an EXIF block: a small TIFF, with or without "Exif\0\0" before it. Upright if it says nothing.
     init(exif block: ByteView) {
         let exif = block.starts(with: [0x45, 0x78, 0x69, 0x66, 0, 0]) ? block.part(6) : block
         let isBigEndian = exif.starts(with: "MM")
+        func number(at offset: Int) -> Int? { exif.uint16(offset, bigEndian: isBigEndian) }
         guard isBigEndian || exif.starts(with: "II"), let directory = exif.uint32(4, bigEndian: isBigEndian),
-            let entryCount = exif.uint16(directory, bigEndian: isBigEndian)
+            let entryCount = number(at: directory)
         else {
             self = .upright
             return
         }
-        for index in 0..<entryCount {
-            let entry = directory + 2 + 12 * index
-            guard let tag = exif.uint16(entry, bigEndian: isBigEndian) else { break }
-            if tag == 274, exif.uint16(entry + 2, bigEndian: isBigEndian) == 3 {
-                self.init(tagValue: exif.uint16(entry + 8, bigEndian: isBigEndian) ?? 1)
-                return
-            }
-        }
-        self = .upright
+        let entries = stride(from: directory + 2, to: directory + 2 + 12 * entryCount, by: 12)
+        let entry: Int? = entries.prefix { $0 < exif.count }.first { number(at: $0) == 274 && number(at: $0 + 2) == 3 }
+        self.init(tagValue: entry.flatMap { number(at: $0 + 8) } ?? 1)
     }
 }
 

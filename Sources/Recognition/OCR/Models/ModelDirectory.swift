@@ -104,9 +104,10 @@ package enum ModelDirectory {
         access(path(of: "osd", in: directory), R_OK) == 0
     }
 
-    /// What a job fails with that needs the model `osd` where it is not installed.
-    static func orientationModelMissing(in directory: String, for purpose: String) -> Failure {
-        Failure(
+    /// Fails a job that needs the model `osd` where it is not installed.
+    static func requireOrientationModel(in directory: String, for purpose: String) throws(Failure) {
+        guard !hasOrientationModel(in: directory) else { return }
+        throw Failure(
             .languageUnavailable,
             "\(purpose) needs the model osd in \(directory); \(installHint(for: ["osd"], in: directory))")
     }

@@ -111,12 +111,9 @@ extension PDFDocument {
     /// Changes a page, counted from 1, for `write` and `PDFWriter.copy`. It renders as before, unless the layer turns it.
     ///
     /// - Returns: whether it keeps hidden text that the layer was to replace, because it would look different without.
-    func add(_ layer: PageLayer, toPage number: Int, straightens: Bool, limits: RecognitionLimits) throws(Failure)
-        -> Bool
-    {
+    func add(_ layer: PageLayer, toPage number: Int, straightens: Bool) throws(Failure) -> Bool {
         let contents: OpaquePointer = try writableContents()
-        let (removed, isIncomplete) =
-            layer.replacesHiddenText ? removableText(ofPage: number, limits: limits) : ([], false)
+        let (removed, isIncomplete) = layer.replacesHiddenText ? removableText(ofPage: number) : ([], false)
         try require(
             layer.with(straightens: straightens, removing: removed) {
                 pdf_contents_add_layer(contents, Int32(number - 1), Int32(pageCount), $0)
@@ -127,8 +124,7 @@ extension PDFDocument {
     /// A page, counted from 1, as a document of its own, without some of its text and the icons of its comments.
     ///
     /// - Throws: `undecodable`, `outOfMemory`.
-    func excerpt(ofPage number: Int, without kinds: TextKinds, limits: RecognitionLimits) throws(Failure) -> PDFDocument
-    {
+    func excerpt(ofPage number: Int, without kinds: TextKinds) throws(Failure) -> PDFDocument {
         var bytes: [UInt8] = []
         let output = ByteSink { bytes += $0 }
         defer { withExtendedLifetime(output) {} }

@@ -13,8 +13,8 @@ extension PageLayer {
     /// Adds the words that a page shows as text, and an earlier OCR layer that this one does not replace.
     ///
     /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
-    mutating func addOwnText(ofPage number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
-        guard let drawn = try PDFPage(number, of: document, limits: limits) else { return }
+    mutating func addOwnText(ofPage number: Int, of document: PDFDocument) throws(Failure) {
+        guard let drawn = try PDFPage(number, of: document) else { return }
         var page: Page = drawn.sheet(
             number: number, lines: drawn.text.shown + (replacesHiddenText ? [] : drawn.text.layer))
         page.replaceWords { word in

@@ -143,13 +143,13 @@ package final class SearchablePDF {
 
     /// - Parameter page: its number in the result, which may join several documents.
     private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument, page: Int) throws(Failure) {
-        if !hasCoveredText, !layer.hasNoCoveredWords, let drawn = try? PDFPage(number, of: document, limits: limits),
+        if !hasCoveredText, !layer.hasNoCoveredWords, let drawn = try? PDFPage(number, of: document),
             drawn.text.counts.concealed > 0
         {
             hasCoveredText = true
             warn("the PDF still contains covered or invisible words, first on page \(page): OCR does not redact it")
         }
-        guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
+        guard try document.add(layer, toPage: number, straightens: straightens) else { return }
         keptCount += 1
         let pages: String = keptCount <= Self.namedPageLimit ? "page \(page) keeps its" : "further pages keep their"
         warn("\(pages) hidden text, because removing it would change what is shown")
@@ -199,13 +199,13 @@ package final class SearchablePDF {
                 }
                 // The layer leaves out the page's own text, which its picture no longer has.
                 do throws(Failure) {
-                    try layer.addOwnText(ofPage: number, of: document, limits: limits)
+                    try layer.addOwnText(ofPage: number, of: document)
                 } catch {
                     warn("page \(page) may have lost its own text: \(error.detail)")
                 }
                 // The picture of a page is fit for PDF/A.
                 layer.isArchival = isArchival || document.isArchival
-                let (pixels, rendering) = try document.picture(ofPage: number, limits: limits)
+                let (pixels, rendering) = try document.picture(ofPage: number)
                 (layer.width, layer.height) = (72 * rendering.inches.width, 72 * rendering.inches.height)
                 image = try encoded(
                     DecodedPage(image: pixels, orientation: .upright), isLossy: true, byteLimit: byteLimit)

@@ -69,10 +69,10 @@ struct DrawablePage {
 
 extension PDFDocument {
     /// A page, counted from 1, without the icons of comments, and with all characters of its form values.
-    func drawable(page number: Int, _ pageInfo: pdf_look, limits: RecognitionLimits) -> DrawablePage {
+    func drawable(page number: Int, _ pageInfo: pdf_look) -> DrawablePage {
         guard pageInfo.needs_excerpt else { return DrawablePage(document: self, number: number) }
         do throws(Failure) {
-            return DrawablePage(document: try excerpt(ofPage: number, without: [], limits: limits), number: 1)
+            return DrawablePage(document: try excerpt(ofPage: number, without: []), number: 1)
         } catch {
             let fault = "form values or text under an icon may be missing: \(error.detail)"
             return DrawablePage(document: self, number: number, fault: fault)

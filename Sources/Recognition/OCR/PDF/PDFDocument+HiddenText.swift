@@ -24,7 +24,7 @@ extension PDFDocument {
     /// The most text that a page, counted from 1, renders alike without. Annotations and visible layers keep theirs.
     ///
     /// - Returns: also whether the page keeps text that was to go.
-    func removableText(ofPage number: Int, limits: RecognitionLimits) -> (kinds: TextKinds, isIncomplete: Bool) {
+    func removableText(ofPage number: Int) -> (kinds: TextKinds, isIncomplete: Bool) {
         let present: TextKinds = textKinds(ofPage: number)
         var trials: [TextKinds] = []
         for kinds: TextKinds in [[.hidden, .behind, .inFront], [.hidden, .behind], .hidden] {
@@ -36,7 +36,7 @@ extension PDFDocument {
         // The edge of covered text can show in large pixels alone.
         let coarse: [UInt32]? = trials == [.hidden] ? nil : pixels(ofPage: number, isCoarse: true)
         let removable: TextKinds? = trials.first { kinds in
-            guard let copy = try? excerpt(ofPage: number, without: kinds, limits: limits) else { return false }
+            guard let copy = try? excerpt(ofPage: number, without: kinds) else { return false }
             return copy.pixels(ofPage: 1, isCoarse: false) == fine
                 && (kinds == .hidden || copy.pixels(ofPage: 1, isCoarse: true) == coarse)
         }

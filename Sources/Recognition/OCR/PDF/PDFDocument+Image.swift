@@ -39,7 +39,7 @@ extension PDFDocument {
         copy.copyBytes(from: file)
         // A point is a pixel.
         let document = try PDFDocument(UnsafeRawBufferPointer(copy), resolution: 72, limits: limits, isExamined: false)
-        var page = try document.render(page: 1, limits: limits)
+        var page = try document.render(page: 1)
         // OpenJPEG's messages end a line. Where one is more than a warning, poppler adds its own.
         if let complaint, !complaint.hasSuffix("<0a>") { throw Failure(.undecodable, complaint) }
         page.setResolution(across: 0, down: 0)

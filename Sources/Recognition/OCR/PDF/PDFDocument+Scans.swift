@@ -21,10 +21,10 @@ extension PDFDocument {
     /// The scan that a page consists of, as the decoder of its format reads it; nil where only poppler can.
     ///
     /// - Throws: `undecodable` if too much of it is lost, `outOfMemory`.
-    func scan(ofPage number: Int, _ pageInfo: pdf_look, limits: RecognitionLimits) throws(Failure) -> DecodedPage? {
-        guard let picture = picture(0, ofPage: number, limits) else { return nil }
+    func scan(ofPage number: Int, _ pageInfo: pdf_look) throws(Failure) -> DecodedPage? {
+        guard let picture = picture(0, ofPage: number) else { return nil }
         do throws(Failure) {
-            var page = try decode(picture, limits: limits)
+            var page = try decode(picture)
             let inches = max(Double(page.width) / pageInfo.row_dpi, Double(page.height) / pageInfo.column_dpi)
             // Also false where nothing is known.
             if inches <= Self.longestSheetInches {
@@ -52,9 +52,7 @@ extension PDFDocument {
     ///
     /// - Throws: `undecodable` if that is more than the tolerated part of the page; `unsupportedFormat` if text cannot be
     ///   drawn on this machine.
-    func damage(
-        ofPage number: Int, _ pageInfo: pdf_look, complaint: String?, limits: RecognitionLimits
-    ) throws(Failure) -> String? {
+    func damage(ofPage number: Int, _ pageInfo: pdf_look, complaint: String?) throws(Failure) -> String? {
         var remarks: [String] = []
         var lostShare = pageInfo.missing_share
         if pageInfo.missing_count > 0 {
@@ -79,12 +77,12 @@ extension PDFDocument {
             var isJPEG = false
             // Most complaints are about fonts and the like; drawing a damaged image brings one, too, or none.
             guard pdf_contents_image(contents, Int32(number - 1), Int32(index), &share, &isSuspect, &isJPEG),
-                complaint != nil || isSuspect || isJPEG, let picture = picture(index, ofPage: number, limits),
+                complaint != nil || isSuspect || isJPEG, let picture = picture(index, ofPage: number),
                 // poppler does not pass on libjpeg's warnings.
                 complaint != nil || isSuspect || ImageDecoder.isDamaged(jpeg: picture.bytes, limits: limits)
             else { continue }
             do throws(Failure) {
-                if let damage = try decode(picture, limits: limits).damage {
+                if let damage = try decode(picture).damage {
                     remarks.append("an image is damaged: \(damage)")
                 }
             } catch {
@@ -100,9 +98,7 @@ extension PDFDocument {
     }
 
     /// An image as a file of its own, and what of it cannot be unpacked.
-    private func picture(
-        _ index: Int, ofPage number: Int, _ limits: RecognitionLimits
-    ) -> (bytes: UnsafeRawBufferPointer, words: String)? {
+    private func picture(_ index: Int, ofPage number: Int) -> (bytes: UnsafeRawBufferPointer, words: String)? {
         guard let contents else { return nil }
         var count = 0
         var words = [CChar](repeating: 0, count: 200)
@@ -113,9 +109,7 @@ extension PDFDocument {
         return (UnsafeRawBufferPointer(start: start, count: count), ImageDecoder.text(words))
     }
 
-    private func decode(
-        _ picture: (bytes: UnsafeRawBufferPointer, words: String), limits: RecognitionLimits
-    ) throws(Failure) -> DecodedPage {
+    private func decode(_ picture: (bytes: UnsafeRawBufferPointer, words: String)) throws(Failure) -> DecodedPage {
         do throws(Failure) {
             var page = try ImageDecoder(picture.bytes, pages: .all, limits: limits, isAsStored: true).decode(page: 1)
             if page.damage == nil, !picture.words.isEmpty { page.damage = "pixels may be wrong: \(picture.words)" }

@@ -55,6 +55,7 @@ final class PDFDocument {
     let contents: OpaquePointer?
     /// At which pages are rendered; nil leaves it to what is on them.
     let resolution: Int?
+    let limits: RecognitionLimits
     /// Whether `bytes` are its own, and go with it.
     var ownsBytes: Bool = false
     /// Entries of the page tree that are no pages, counted from 1.
@@ -90,6 +91,7 @@ final class PDFDocument {
         self.handle = handle
         self.bytes = bytes
         self.resolution = resolution
+        self.limits = limits
         let contents: OpaquePointer? = isExamined ? pdf_contents_open(start, byteCount) : nil
         // poppler believes the tree's own count, and would pass over further pages in silence.
         let entryCount: Int = min(contents.map { Int(pdf_contents_page_count($0)) } ?? 0, limits.maximumPages)
@@ -123,14 +125,13 @@ final class PDFDocument {
     /// How a page, counted from 1, is rendered if it is no scan. A sheet that is too large for that must be one.
     ///
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
-    func standardRendering(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> Rendering {
-        let usual = try? rendering(ofPage: number, pageInfo(atPage: number, followsContents: false), limits: limits)
-        if let usual { return usual }
-        return try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
+    func standardRendering(ofPage number: Int) throws(Failure) -> Rendering {
+        if let usual = try? rendering(ofPage: number, pageInfo(atPage: number, followsContents: false)) { return usual }
+        return try rendering(ofPage: number, pageInfo(atPage: number))
     }
 
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
-    func rendering(ofPage number: Int, _ pageInfo: pdf_look, limits: RecognitionLimits) throws(Failure) -> Rendering {
+    func rendering(ofPage number: Int, _ pageInfo: pdf_look) throws(Failure) -> Rendering {
         var units = (width: 0.0, height: 0.0)
         guard pdf_page_size(handle, renderedIndex(ofPage: number), &units.width, &units.height) else {
             throw Failure(.undecodable, "PDF: page \(number) of \(pageCount) cannot be found")
@@ -140,7 +141,7 @@ final class PDFDocument {
             height: units.height * pageInfo.user_unit / Self.pointsPerInch
         )
         let wanted = resolution.map(Double.init) ?? Self.resolution(for: pageInfo)
-        let used = resolution == nil ? Self.lowered(wanted, inches, limits) : wanted
+        let used = resolution == nil ? lowered(wanted, inches) : wanted
         let width = Self.pixels(inches.width, used)
         let height = Self.pixels(inches.height, used)
         do throws(Failure) {
@@ -161,16 +162,14 @@ final class PDFDocument {
     }
 
     /// A resolution at which a page keeps to the limits, if there is one that is worth reading; else the one that was wanted.
-    private static func lowered(
-        _ wanted: Double, _ inches: (width: Double, height: Double), _ limits: RecognitionLimits
-    ) -> Double {
+    private func lowered(_ wanted: Double, _ inches: (width: Double, height: Double)) -> Double {
         guard inches.width > 0, inches.height > 0 else { return wanted }
         let longest = Double(min(limits.maximumSidePixels, RecognitionLimits.engineSidePixels))
         // Both sides are rounded up afterwards.
         let bySide = (longest - 1) / max(inches.width, inches.height)
         let byArea = (Double(limits.maximumPixels) / (inches.width * inches.height)).squareRoot() * 0.999
         let possible = min(bySide, byArea)
-        return possible < wanted && possible >= min(leastResolution, wanted / 2) ? possible : wanted
+        return possible < wanted && possible >= min(Self.leastResolution, wanted / 2) ? possible : wanted
     }
 
     /// Bytes to render a page and to hand Tesseract its copy.
@@ -180,27 +179,24 @@ final class PDFDocument {
     ///
     /// - Parameter drawn: the page, if its visible text is to be left out.
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
-    func render(page number: Int, withoutTextOf drawn: PDFPage? = nil, limits: RecognitionLimits) throws(Failure)
-        -> DecodedPage
-    {
+    func render(page number: Int, withoutTextOf drawn: PDFPage? = nil) throws(Failure) -> DecodedPage {
         var pageInfo = pageInfo(atPage: number)
-        if resolution == nil, pageInfo.is_one_image, let scan = try scan(ofPage: number, pageInfo, limits: limits) {
+        if resolution == nil, pageInfo.is_one_image, let scan = try scan(ofPage: number, pageInfo) {
             return scan
         }
         // Without the text on top, a coarse background needs only the resolution of a coarse scan.
         if drawn != nil, pageInfo.dpi < Self.coarseResolution {
             pageInfo.dpi = max(2 * pageInfo.dpi, Self.coarseResolution)
         }
-        let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
-        let source: DrawablePage = drawn?.source ?? drawable(page: number, pageInfo, limits: limits)
+        let rendering = try rendering(ofPage: number, pageInfo)
+        let source: DrawablePage = drawn?.source ?? drawable(page: number, pageInfo)
         let image: OpaquePointer = try source.grey(
             rendering.region, resolution: rendering.resolution, omitting: drawn?.shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
         try page.setPlacement(in: rendering.area)
-        let remarks: [String] = [
-            try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits), source.fault,
-        ].compactMap(\.self)
+        let own: String? = try damage(ofPage: number, pageInfo, complaint: Self.complaint)
+        let remarks: [String] = [own, source.fault].compactMap(\.self)
         page.damage = remarks.isEmpty ? nil : remarks.joined(separator: "; ")
         return page
     }
@@ -208,8 +204,8 @@ final class PDFDocument {
     /// A page in colour, as people see it, and its size.
     ///
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
-    func picture(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> (OpaquePointer, Rendering) {
-        let rendering: Rendering = try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
+    func picture(ofPage number: Int) throws(Failure) -> (OpaquePointer, Rendering) {
+        let rendering: Rendering = try rendering(ofPage: number, pageInfo(atPage: number))
         let region: pdf_region = rendering.region
         try ImageDecoder.reserve(4 * Self.neededByteCount(width: rendering.width, height: rendering.height))
         var pixels: UnsafeMutablePointer<UInt32>?

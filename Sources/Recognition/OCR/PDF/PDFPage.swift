@@ -30,11 +30,10 @@ struct PDFPage {
     /// Nil for a page, counted from 1, that has no glyphs, or more than the limit.
     ///
     /// - Throws: `undecodable`, `outOfMemory`, `tooManyPixels`.
-    init?(_ number: Int, of document: PDFDocument, limits: RecognitionLimits) throws(Failure) {
+    init?(_ number: Int, of document: PDFDocument) throws(Failure) {
         guard document.contents.map({ pdf_contents_may_have_text($0, Int32(number - 1)) }) ?? true else { return nil }
-        rendering = try document.standardRendering(ofPage: number, limits: limits)
-        source = document.drawable(
-            page: number, document.pageInfo(atPage: number, followsContents: false), limits: limits)
+        rendering = try document.standardRendering(ofPage: number)
+        source = document.drawable(page: number, document.pageInfo(atPage: number, followsContents: false))
         var drawn = pdf_drawing()
         guard pdf_page_drawing(source.document.handle, source.index, rendering.unitResolution, &drawn) else {
             throw DrawablePage.notRendered
@@ -80,15 +79,14 @@ struct PDFPage {
     ///
     /// - Parameter toPicture: is set to the map from the page to those pixels.
     /// - Throws: `undecodable`, `outOfMemory`.
-    func render(_ picture: Picture, toPicture: inout PageMap, limits: RecognitionLimits) throws(Failure) -> DecodedPage
-    {
+    func render(_ picture: Picture, toPicture: inout PageMap) throws(Failure) -> DecodedPage {
         let greatest = rendering.resolution * max((Self.finePictureArea / picture.box.area).squareRoot(), 1)
         let resolution = min(picture.density * rendering.resolution, Self.finestResolution, greatest)
         let region = rendering.region(picture.box, scale: resolution / rendering.resolution, hasHardEdges: true)
         toPicture = Self.map(to: region, scale: resolution / rendering.resolution)
         let image = try source.grey(region, resolution: resolution, omitting: shownGlyphs)
         var page = try DecodedPage(image: image, orientation: .upright)
-        if resolution < PDFDocument.coarseResolution { try page.enlarge(limits: limits) }
+        if resolution < PDFDocument.coarseResolution { try page.enlarge(limits: source.document.limits) }
         return page
     }
 

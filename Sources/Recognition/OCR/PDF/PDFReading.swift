@@ -51,7 +51,7 @@ extension PDFReading {
     func isLayerRemovable(beside shown: [Line]) -> Bool {
         guard pageLayer.replacesHiddenText else { return false }
         return !drawn.hasPaintedLayer || shown.isEmpty
-            || !document.removableText(ofPage: number, limits: job.limits).kinds.isEmpty
+            || !document.removableText(ofPage: number).kinds.isEmpty
     }
 
     /// Merges a part of the layer into the reading of some pixels, and removes the readings that repeat visible text.

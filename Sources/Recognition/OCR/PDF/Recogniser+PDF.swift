@@ -21,7 +21,7 @@ extension Recogniser {
     func read(page number: Int, of document: PDFDocument, _ job: PageJob) throws(Failure) -> ReadPage {
         let pageLayer = PageLayer(isArchival: job.profile.isArchival)
         var read: ReadPage
-        if let drawn = try PDFPage(number, of: document, limits: job.limits) {
+        if let drawn = try PDFPage(number, of: document) {
             var reading = PDFReading(
                 number: number, document: document, job: job, drawn: drawn, layer: drawn.text.layer,
                 pageLayer: pageLayer)
@@ -32,7 +32,7 @@ extension Recogniser {
                 ? readIgnoringText(reading)
                 : readWithText(&reading)
         } else {
-            var page = try document.render(page: number, limits: job.limits)
+            var page = try document.render(page: number)
             var scanned = try scan(&page, job)
             var remarks = PDFRemarks()
             remarks.compareAnnotations(ofPage: number, in: document, with: scanned.page)
@@ -44,7 +44,7 @@ extension Recogniser {
     }
 
     private func readIgnoringText(_ reading: PDFReading) throws(Failure) -> ReadPage {
-        var page = try reading.document.render(page: reading.number, limits: reading.job.limits)
+        var page = try reading.document.render(page: reading.number)
         var scanned = try scan(&page, reading.job)
         let shown = reading.drawn.text.shown
         let staying = shown + (reading.isLayerRemovable(beside: shown) ? [] : reading.layer)
@@ -66,8 +66,7 @@ extension Recogniser {
         var added: [Region] = []
         var original: OriginalPage?
         if reading.drawn.drawing.imageShare >= Self.scanShare || reading.shown.isEmpty && !reading.keepsLayer {
-            var page = try reading.document.render(
-                page: reading.number, withoutTextOf: reading.drawn, limits: job.limits)
+            var page = try reading.document.render(page: reading.number, withoutTextOf: reading.drawn)
             notes.damage = page.damage
             if reading.needsRecognition(of: page) {
                 // Before recognition turns it, because text that outweighs its scan stays as the page shows it.
@@ -97,19 +96,19 @@ extension Recogniser {
     private func readPictures(of reading: inout PDFReading, with engine: Engine, notes: inout PageNotes) throws(Failure)
         -> [Region]
     {
-        let (drawn, limits, turns) = (reading.drawn, reading.job.limits, reading.shown.uprightTurns)
+        let (drawn, turns) = (reading.drawn, reading.shown.uprightTurns)
         var profile = reading.job.profile
         (profile.dpi, profile.rotatesPages, profile.deskews) = (nil, false, false)
         let job = PageJob(
             number: reading.job.number, language: engine.language, directory: reading.job.directory, profile: profile,
-            limits: limits, deadline: reading.job.deadline)
+            limits: reading.job.limits, deadline: reading.job.deadline)
         var (regions, complaint): ([Region], String?) = ([], drawn.complaint)
         for picture in drawn.drawing.pictures {
             let layer = reading.layer.filter { picture.box.contains(middleOf: $0.box) }
             if reading.keepsLayer, !layer.isEmpty { continue }
             reading.layer.removeAll { picture.box.contains(middleOf: $0.box) }
             var toPicture = PageMap.identity
-            var pixels = try drawn.render(picture, toPicture: &toPicture, limits: limits)
+            var pixels = try drawn.render(picture, toPicture: &toPicture)
             complaint = complaint ?? PDFDocument.complaint
             try pixels.turn(quarterTurns: turns)
             var job = job
@@ -127,8 +126,7 @@ extension Recogniser {
         }
         if complaint != nil || drawn.drawing.imageShare > 0 {
             let pageInfo = reading.document.pageInfo(atPage: reading.number)
-            notes.damage = try reading.document.damage(
-                ofPage: reading.number, pageInfo, complaint: complaint, limits: limits)
+            notes.damage = try reading.document.damage(ofPage: reading.number, pageInfo, complaint: complaint)
         }
         notes.damage = notes.damage ?? drawn.source.fault
         return regions

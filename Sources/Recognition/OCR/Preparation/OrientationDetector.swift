@@ -23,9 +23,7 @@ final class OrientationDetector {
 
     /// - Throws: `languageUnavailable` if the model is missing, or Tesseract refuses it.
     init(tessdata: String) throws(Failure) {
-        guard ModelDirectory.hasOrientationModel(in: tessdata) else {
-            throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
-        }
+        try ModelDirectory.requireOrientationModel(in: tessdata, for: "finding out how pages lie")
         var message = [CChar](repeating: 0, count: 200)
         guard let handle = ocr_detector_create(tessdata, &message, message.count) else {
             throw Failure(.languageUnavailable, "osd: \(ImageDecoder.text(message))")

@@ -72,7 +72,7 @@ extension Recogniser {
         let sample = PageSample(body: try PageBody(page), reader: job.language, job: job)
         let turns: Int =
             if let legible = try legibleRotation(of: page, sample) { legible.quarterTurns } else {
-                try fallbackRotation(of: page, sample, try detect(in: page.image))
+                try fallbackRotation(of: page, sample, try detect(on: page))
             }
         try page.turn(quarterTurns: turns)
         return turns
@@ -94,7 +94,7 @@ extension Recogniser {
             try page.turn(quarterTurns: detection.quarterTurns)
             return detection
         }
-        var detection = try detect(in: page.image)
+        var detection = try detect(on: page)
         let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, detection)[0][0].name
         let turns = try fallbackRotation(
             of: page,
@@ -103,7 +103,7 @@ extension Recogniser {
         try page.turn(quarterTurns: turns)
         if turns != detection?.quarterTurns ?? 0 {
             // Letters that were held wrongly tell little of their script.
-            detection = try detect(in: page.image)
+            detection = try detect(on: page)
             if detection?.quarterTurns != 0 { detection?.confidence = 0 }
         }
         return OrientationDetector.Detection(
@@ -136,7 +136,7 @@ extension Recogniser {
     /// - Throws: as `prepare`.
     func read(_ line: LineImage, language: String, _ job: PageJob) throws(Failure) -> LineReading {
         try withEngine(job, language: language) { engine throws(Failure) in
-            try engine.read(line, deadline: job.deadline)
+            try engine.read(line, remaining: job.remaining)
         }
     }
 
@@ -265,15 +265,7 @@ extension Recogniser {
         return found.scriptConfidence >= least ? found : nil
     }
 
-    private func detect(in image: OpaquePointer?, letterLimit: Int = OrientationBounds.decisiveLetterCount)
-        throws(Failure) -> OrientationDetector.Detection?
-    {
-        guard let detector = try orientationDetector() else { return nil }
-        do {
-            return try detector.detect(in: image, letterLimit: letterLimit)
-        } catch {
-            forgetDetector()
-            throw error
-        }
+    private func detect(on page: borrowing DecodedPage) throws(Failure) -> OrientationDetector.Detection? {
+        try detect(in: page.image, letterLimit: OrientationBounds.decisiveLetterCount)
     }
 }

@@ -88,23 +88,20 @@ final class Engine {
 
     /// Recognises `image` and takes ownership of it. It is the page itself or, with a `pass`, possibly a copy.
     ///
-    /// - Parameters:
-    ///   - number: of the page in its file, from 1.
-    ///   - remaining: processor time until the soft deadline.
     /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
     func read(
-        _ image: OpaquePointer?, of page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration,
-        pass: ocr_look? = nil, resolution: Int? = nil
+        _ image: OpaquePointer?, of page: borrowing DecodedPage, _ job: PageJob, pass: ocr_look? = nil,
+        resolution: Int? = nil
     ) throws(Failure) -> PageReading {
-        let reading = PageReading(number: number)
-        withRequest(profile, remaining: remaining, resolution: resolution) {
+        let reading = PageReading(number: job.number)
+        try perform(job, on: page, resolution: resolution, failure: reading.message) {
             if var pass {
-                ocr_engine_recognise(handle, image, $0, &pass, &reading.page)
+                ocr_engine_recognise(handle, image, &$0, &pass, &reading.page)
             } else {
-                ocr_engine_recognise(handle, image, $0, nil, &reading.page)
+                ocr_engine_recognise(handle, image, &$0, nil, &reading.page)
             }
+            return reading.page.status
         }
-        try Self.check(reading.page.status, page, message: reading.message)
         return reading
     }
 
@@ -113,12 +110,11 @@ final class Engine {
     /// - Throws: as `read`.
     func read(picture: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> Page {
         let (reading, image) = (PageReading(number: job.number), picture.shared())
-        withRequest(job.profile, remaining: job.remaining) { given in
-            var request: ocr_request = given.pointee
+        try perform(job, on: picture, failure: reading.message) { request in
             request.is_picture = true
             ocr_engine_recognise(handle, image, &request, nil, &reading.page)
+            return reading.page.status
         }
-        try Self.check(reading.page.status, picture, message: reading.message)
         return try reading.model()
     }
 
@@ -128,10 +124,9 @@ final class Engine {
     /// - Throws: as `read`.
     func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> Int? {
         var turns: Int32 = 0
-        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
-            ocr_survey_sample_tables(survey.handle, handle, $0, job.repairsLigatures, &turns)
+        try perform(job, on: page, failure: "Tesseract gave up on a cell of a table") {
+            ocr_survey_sample_tables(survey.handle, handle, &$0, job.repairsLigatures, &turns)
         }
-        try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
         return turns < 0 ? nil : Int(turns)
     }
 
@@ -139,10 +134,9 @@ final class Engine {
     ///
     /// - Throws: as `read`.
     func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ job: PageJob) throws(Failure) {
-        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
-            ocr_survey_read_tables(survey.handle, handle, $0, job.repairsLigatures)
+        try perform(job, on: page, failure: "Tesseract gave up on a row of a table") {
+            ocr_survey_read_tables(survey.handle, handle, &$0, job.repairsLigatures)
         }
-        try Self.check(status, page, message: "Tesseract gave up on a row of a table")
     }
 
     /// Reads a column again, and puts that into a reading unless it is less confident.
@@ -152,10 +146,9 @@ final class Engine {
         _ column: ocr_column, of survey: PageSurvey, in reading: PageReading, of page: borrowing DecodedPage,
         _ job: PageJob
     ) throws(Failure) {
-        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
-            ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column)
+        try perform(job, on: page, failure: "Tesseract gave up on a line of a column") {
+            ocr_page_reread_column(&reading.page, handle, &$0, survey.handle, column)
         }
-        try Self.check(status, page, message: "Tesseract gave up on a line of a column")
     }
 
     /// Adds to a reading what it has missed, and rereads its low-confidence words.
@@ -165,10 +158,9 @@ final class Engine {
         _ reading: PageReading, of page: borrowing DecodedPage, _ requested: ocr_completion, _ job: PageJob
     ) throws(Failure) {
         var requested: ocr_completion = requested
-        let status: ocr_status = withRequest(job.profile, remaining: job.remaining) {
-            ocr_page_complete(&reading.page, handle, $0, &requested)
+        try perform(job, on: page, failure: reading.message) {
+            ocr_page_complete(&reading.page, handle, &$0, &requested)
         }
-        try Self.check(status, page, message: reading.message)
     }
 
     /// The page segmentation mode of a job. A model of a vertical script brings its own, which "auto" leaves it, as the
@@ -191,19 +183,18 @@ final class Engine {
     /// Whether a job takes each page for one block of text.
     func readsRows(_ profile: Profile) -> Bool { mode(of: profile) == 6 }
 
-    private func withRequest<Value>(
-        _ profile: Profile, remaining: Duration, resolution: Int? = nil, _ body: (UnsafePointer<ocr_request>) -> Value
-    ) -> Value {
+    /// Calls `body` with the request of a job, and throws unless the status that it returns is a success.
+    private func perform(
+        _ job: PageJob, on page: borrowing DecodedPage, resolution: Int? = nil,
+        failure message: @autoclosure () -> String, _ body: (inout ocr_request) -> ocr_status
+    ) throws(Failure) {
         var request = ocr_request()
-        (request.mode, request.resolution) = (Int32(mode(of: profile)), Int32(resolution ?? profile.dpi ?? 0))
-        request.deadline_milliseconds = Self.milliseconds(remaining)
-        return profile.variables.withCString { variables in
+        (request.mode, request.resolution) = (Int32(mode(of: job.profile)), Int32(resolution ?? job.profile.dpi ?? 0))
+        request.deadline_milliseconds = Self.milliseconds(job.remaining)
+        let status: ocr_status = job.profile.variables.withCString { variables in
             request.variables = variables
             return body(&request)
         }
-    }
-
-    private static func check(_ status: ocr_status, _ page: borrowing DecodedPage, message: String) throws(Failure) {
         switch status {
         case OCR_STATUS_DONE:
             return
@@ -214,18 +205,17 @@ final class Engine {
         case OCR_STATUS_OUT_OF_MEMORY:
             throw Failure(.outOfMemory, "no memory to recognise \(page.width) × \(page.height) pixels")
         default:
-            throw Failure(.engineError, message)
+            throw Failure(.engineError, message())
         }
     }
 
     /// Reads a line of a page.
     ///
     /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
-    func read(_ line: LineImage, deadline: ProcessorClock.Instant) throws(Failure) -> LineReading {
+    func read(_ line: LineImage, remaining: Duration) throws(Failure) -> LineReading {
         var reading = ocr_reading()
         defer { free(reading.text) }
-        let milliseconds: Int32 = Self.milliseconds(ProcessorClock.now.duration(to: deadline))
-        switch ocr_engine_read_line(handle, line.image, milliseconds, &reading) {
+        switch ocr_engine_read_line(handle, line.image, Self.milliseconds(remaining), &reading) {
         case OCR_STATUS_DONE:
             return LineReading(
                 text: String(cString: reading.text) + "\n", letters: reading.letters,

@@ -289,17 +289,14 @@ extension Recogniser {
         parameters.tables = pass.usesTables ? pass.survey?.handle : nil
         parameters.page = page.image
         let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
-        var profile: Profile = job.profile
-        profile.variables = pass.variables + profile.variables
+        var job: PageJob = job
+        job.profile.variables = pass.variables + job.profile.variables
         return try withEngine(job) { engine throws(Failure) in
             let image = source.flatMap { source in
                 pass.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
             }
             guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
-            return try engine.read(
-                image, of: page, number: job.number, profile: profile, remaining: job.remaining,
-                pass: parameters,
-                resolution: pass.resolution)
+            return try engine.read(image, of: page, job, pass: parameters, resolution: pass.resolution)
         }
     }
 
