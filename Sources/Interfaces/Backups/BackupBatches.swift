@@ -3,7 +3,6 @@
 import ClusterModel
 import GRPCCore
 import OCRClient
-import Operations
 import Reports
 import Results
 internal import Wire

@@ -8,7 +8,6 @@ import NodeCore
 import NodeServices
 import OCRClient
 import Reports
-import Results
 import enum Submission.FolderFacts
 import Synchronization
 import SystemSupport

@@ -6,7 +6,6 @@ import NodeServices
 import NodeSupport
 import Operations
 import Results
-import WorkerPool
 
 private let partialHint: String = "add partial=true to the URL to download what is there"
 

@@ -1,6 +1,5 @@
 // Recognising a sample again on other nodes.
 
-import ClusterModel
 import GRPCCore
 internal import Wire
 

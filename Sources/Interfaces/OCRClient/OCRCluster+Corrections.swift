@@ -1,6 +1,5 @@
 // Reading and correcting single lines (docs/guides/corrections.md).
 
-import ClusterModel
 import PageFormats
 import PageModel
 

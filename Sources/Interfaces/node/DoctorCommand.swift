@@ -1,15 +1,10 @@
 // `node doctor`: is everything there that a node needs? Each line ok, warn or fail, with its fix.
 
 import ArgumentParser
-import CloudMetadata
 import ClusterModel
 import ClusterConfiguration
-import Dashboard
 import FoundationEssentials
-import Glibc
-import OCR
 import Operations
-import WorkerPool
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,5 @@
 // `[work] idle_command`: the program that runs after a node has exited for lack of work, typically to power off its machine.
 
-import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
 import Glibc

@@ -3,8 +3,6 @@
 import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
-import Glibc
-import OCRClient
 import Operations
 import SystemPackage
 import SystemSupport

@@ -3,7 +3,6 @@
 import Adaptation
 import ArgumentParser
 import ClusterModel
-import ClusterConfiguration
 import Glibc
 import NodeSupport
 import NodeWeb

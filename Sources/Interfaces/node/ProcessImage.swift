@@ -1,7 +1,6 @@
 // Replacing this process with the same program: for a node that restarts itself, and for a command that root runs for the service.
 
 import ClusterModel
-import FoundationEssentials
 import Glibc
 import Operations
 import SystemPackage

@@ -7,13 +7,10 @@ import ClusterConfiguration
 import Dashboard
 import FoundationEssentials
 import Glibc
-import Logging
 import NodeServices
 import NodeSupport
 import NodeWeb
-import OCR
 import Operations
-import WorkerPool
 
 /// How to run a node.
 struct RunOptions: ParsableArguments {

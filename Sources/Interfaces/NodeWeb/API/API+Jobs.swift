@@ -2,9 +2,7 @@
 
 import ClusterModel
 import Dashboard
-import FoundationEssentials
 import Hummingbird
-import NodeEngine
 import NodeServices
 import NodeSupport
 import OCRClient

@@ -2,13 +2,11 @@
 
 import ClusterModel
 import Dashboard
-import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import ImageSources
 import NodeEngine
 import NodeServices
-import NodeSupport
 import OCRClient
 import Operations
 import Results

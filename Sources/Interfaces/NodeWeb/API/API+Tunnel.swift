@@ -3,16 +3,13 @@
 
 import ClusterModel
 import Dashboard
-import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import ImageSources
 import NIOCore
 import NodeEngine
 import NodeServices
-import NodeSupport
 import OCRClient
-import Operations
 import Synchronization
 import SystemSupport
 

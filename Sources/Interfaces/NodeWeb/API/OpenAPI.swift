@@ -4,7 +4,6 @@ import ClusterModel
 import Dashboard
 import HTTPTypes
 import NodeSupport
-import Operations
 import Results
 
 /// The OpenAPI 3.1 description of the API.

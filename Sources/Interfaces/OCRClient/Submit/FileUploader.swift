@@ -6,7 +6,6 @@ import FoundationEssentials
 import ImageSources
 import NIOCore
 import NIOHTTP1
-import ObjectStorage
 import Submission
 import SystemSupport
 

@@ -1,7 +1,6 @@
 // Decides which pages are trained on, held out or of no use. It does no I/O.
 
 import Adaptation
-import ClusterModel
 import PageModel
 
 /// Pages by their use. Each page has exactly one.

@@ -3,7 +3,6 @@
 import ClusterModel
 import FoundationEssentials
 import NodeEngine
-import NodeSupport
 import OCRClient
 import Readers
 import Results

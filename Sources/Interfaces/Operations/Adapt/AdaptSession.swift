@@ -4,17 +4,14 @@ import Adaptation
 import ClusterConfiguration
 import ClusterModel
 import NodeEngine
-import NodeServices
 import NodeSupport
 import OCR
 import OCRClient
-import ObjectStorage
 import PageFormats
 import Results
 import Submission
 import Synchronization
 import SystemSupport
-import WorkerPool
 
 /// One page of a source.
 struct AdaptPage: Sendable {

@@ -1,7 +1,6 @@
 // Decides which transcribed pages of handwriting give their words, and which are held out. It does no I/O.
 
 import Adaptation
-import ClusterModel
 
 /// Pages by their use. Each page has exactly one.
 struct HandwrittenMaterial: Sendable {

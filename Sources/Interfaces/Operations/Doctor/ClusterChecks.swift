@@ -2,7 +2,6 @@
 
 import ClusterModel
 import ClusterConfiguration
-import FoundationEssentials
 import Glibc
 import NodeCluster
 import OCRClient

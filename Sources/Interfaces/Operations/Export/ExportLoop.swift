@@ -1,7 +1,6 @@
 // The one loop over the results of a batch, whether its nodes or its sink have them. `export` and `run` both use it.
 
 import ClusterModel
-import FoundationEssentials
 import OCRClient
 import Reports
 import ResultDatabases

@@ -3,7 +3,6 @@
 import ClusterModel
 import OCRClient
 import PageFormats
-import Reports
 import Results
 
 /// What one file is delivered as.

@@ -1,9 +1,7 @@
 // Looking up a job or a file.
 
 import ClusterModel
-import FoundationEssentials
 import OCRClient
-import Reports
 import Results
 
 extension OperationContext {

@@ -7,9 +7,7 @@ import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
 import Glibc
-import NodeSupport
 import OCRClient
-import Readers
 import SystemPackage
 import SystemSupport
 

@@ -2,7 +2,6 @@
 
 import ClusterModel
 import ImageSources
-import OCRClient
 import Results
 import Submission
 import Synchronization

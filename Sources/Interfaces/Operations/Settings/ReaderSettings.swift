@@ -1,7 +1,6 @@
 // The fallback engines of this machine: those in cluster.conf, and the one that `node readers install` has set up.
 
 import ClusterConfiguration
-import ClusterModel
 import Glibc
 import NodeSupport
 import ObjectStorage

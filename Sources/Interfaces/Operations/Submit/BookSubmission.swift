@@ -1,8 +1,6 @@
 // What a submission does for a METS file or a IIIF manifest: finds it among the sources, and has its images measured.
 
 import ClusterModel
-import ImageSources
-import NodeServices
 import OCRClient
 import ObjectStorage
 import Reports

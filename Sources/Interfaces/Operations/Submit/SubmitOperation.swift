@@ -1,7 +1,6 @@
 // Submitting sources to the cluster.
 
 import ClusterModel
-import FoundationEssentials
 import NodeServices
 import OCRClient
 import Reports

@@ -1,6 +1,5 @@
 // Starting watches of folders and prefixes.
 
-import ClusterModel
 import OCRClient
 import Submission
 

@@ -2,7 +2,6 @@ import ArgumentParser
 import FoundationEssentials
 import ClusterModel
 import OCRClient
-import Operations
 import Reports
 import Results
 import Terminal

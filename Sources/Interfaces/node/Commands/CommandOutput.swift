@@ -4,9 +4,7 @@ import ArgumentParser
 import ClusterModel
 import Glibc
 import OCRClient
-import Operations
 import Results
-import Submission
 import Synchronization
 import SystemPackage
 import SystemSupport

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ClusterModel
 import OCRClient
 import Operations
 import Results

@@ -2,8 +2,6 @@
 
 import ArgumentParser
 import ClusterModel
-import FoundationEssentials
-import Glibc
 import OCRClient
 import Operations
 import Results

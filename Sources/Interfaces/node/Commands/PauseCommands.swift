@@ -1,6 +1,5 @@
 import ArgumentParser
 import OCRClient
-import Operations
 import Results
 
 /// `node pause`.

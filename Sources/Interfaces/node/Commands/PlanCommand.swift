@@ -1,13 +1,8 @@
 import ArgumentParser
-import ClusterConfiguration
 import ClusterModel
-import Glibc
-import OCR
 import OCRClient
 import Operations
-import Readers
 import Results
-import Submission
 
 /// `node plan`.
 struct PlanCommand: AsyncParsableCommand {

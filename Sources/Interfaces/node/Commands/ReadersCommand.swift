@@ -3,7 +3,6 @@
 import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
-import FoundationEssentials
 import NodeSupport
 import Operations
 import Readers

@@ -1,6 +1,5 @@
 // The closing summary of `node run`.
 
-import ClusterModel
 import OCRClient
 import Operations
 import Reports

@@ -1,8 +1,6 @@
 import ArgumentParser
-import ClusterModel
 import Glibc
 import OCRClient
-import Operations
 import Reports
 import Results
 import Terminal

@@ -1,10 +1,8 @@
 import ArgumentParser
 import ClusterModel
-import FoundationEssentials
 import OCRClient
 import Operations
 import Results
-import Submission
 
 /// `node submit`.
 struct SubmitCommand: AsyncParsableCommand {

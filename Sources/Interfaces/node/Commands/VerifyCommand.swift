@@ -3,7 +3,6 @@ import ClusterModel
 import Glibc
 import OCRClient
 import Results
-import Terminal
 
 /// `node verify`.
 struct VerifyCommand: AsyncParsableCommand {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterModel
-import Glibc
 import OCRClient
 import Operations
 import Reports

@@ -1,10 +1,7 @@
 // `node watch`: shows and stops what fills batches by itself.
 
 import ArgumentParser
-import ClusterModel
-import FoundationEssentials
 import OCRClient
-import Reports
 import Results
 import Terminal
 
