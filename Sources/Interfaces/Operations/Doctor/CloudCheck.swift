@@ -2,14 +2,12 @@
 
 import CloudMetadata
 import ClusterConfiguration
-import ClusterModel
 import NodeSupport
 
-enum CloudCheck {
+extension Doctor {
     /// Asks the metadata service only where a node would: on a recognised cloud, or at a configured address.
-    static func finding(
-        _ settings: NodeConfiguration.CloudService, environment: [String: String], machine: MachineIdentity
-    ) async -> DoctorFinding {
+    func cloud() async -> DoctorFinding {
+        let (settings, machine) = (configuration.cloud, MachineIdentity())
         let metadata: MetadataEndpoint
         do {
             guard let found = try NodeSettings.cloud(settings, environment: environment, machine: machine)?.metadata

@@ -1,6 +1,5 @@
 // Is everything there that a node needs? Each finding is ok, a warning or a failure, with its fix.
 
-import CloudMetadata
 import ClusterConfiguration
 import ClusterModel
 import Dashboard
@@ -95,9 +94,8 @@ struct Doctor {
             findings += await cluster(named: seeds, running)
             findings.append(webPage(running?.own))
         }
-        findings.append(
-            await CloudCheck.finding(configuration.cloud, environment: environment, machine: MachineIdentity()))
-        findings += await StoreChecks.findings(configuration, environment: environment, sources: sources)
+        findings.append(await cloud())
+        findings += await stores(reading: sources)
         findings.append(clock())
         let share = MachineShare.current()
         let slots = configuration.workerCount(cores: share.workerCount)
@@ -109,9 +107,8 @@ struct Doctor {
         if let problem = configuration.defaultReaderProblem {
             findings.append(DoctorFinding("default reader", .warn, problem, fix: "remove [ocr] reader"))
         }
-        findings += await ReaderChecks.findings(
-            ReaderSettings.definitions(configuration, dataDirectory: directory, slots: slots, share: share),
-            environment: environment)
+        findings += await readers(
+            ReaderSettings.definitions(configuration, dataDirectory: directory, slots: slots, share: share))
         return findings
     }
 
@@ -184,14 +181,12 @@ struct Doctor {
             clusterName: cluster.name,
             shardCount: cluster.shardCount)
         let hosts = await ClusterChecks.seeds(seeds.filter { !SeedRegistries.isRegistry($0) }, probe: probe)
-        let registries = await RegistryChecks.findings(
-            seeds.filter(SeedRegistries.isRegistry), configuration, directory: directory,
-            environment: environment, probe: probe)
+        let registered = await registries(seeds.filter(SeedRegistries.isRegistry), probe: probe)
         return [
             ClusterChecks.key(configuration, directory: directory),
             ClusterChecks.listen(
                 configuration, directory: directory, running: status?.own, probe: ClusterChecks.portState),
-        ] + hosts + registries + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
+        ] + hosts + registered + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
     }
 
     private func node() async -> DoctorFinding {

@@ -2,8 +2,8 @@
 
 import Readers
 
-enum ReaderChecks {
-    static func findings(_ definitions: [ReaderDefinition], environment: [String: String]) async -> [DoctorFinding] {
+extension Doctor {
+    func readers(_ definitions: [ReaderDefinition]) async -> [DoctorFinding] {
         var findings: [DoctorFinding] = []
         for definition in definitions {
             let check = "reader \(definition.name)"
@@ -26,7 +26,7 @@ enum ReaderChecks {
     }
 
     /// A warning if a model that was trained on its publisher's prompt still gets the preset's.
-    private static func promptAdvice(for definition: ReaderDefinition) -> DoctorFinding? {
+    private func promptAdvice(for definition: ReaderDefinition) -> DoctorFinding? {
         guard case .endpoint(let endpoint) = definition.access, let source = endpoint.dialect.publisherPromptSource
         else { return nil }
         return DoctorFinding(

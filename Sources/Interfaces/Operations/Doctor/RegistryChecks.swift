@@ -6,15 +6,12 @@ import NodeCluster
 import OCRClient
 import Results
 
-enum RegistryChecks {
+extension Doctor {
     /// Registered nodes that are probed, of each registry.
     private static let probedCount = 3
 
     /// Lists each registry and probes the nodes that registered last.
-    static func findings(
-        _ seeds: [String], _ configuration: NodeConfiguration, directory: String, environment: [String: String],
-        probe: (any SeedProbe)?
-    ) async -> [DoctorFinding] {
+    func registries(_ seeds: [String], probe: (any SeedProbe)?) async -> [DoctorFinding] {
         var findings: [DoctorFinding] = []
         let (name, keyFile) = (configuration.cluster.name, configuration.cluster.keyFile)
         for seed in seeds {
@@ -30,7 +27,8 @@ enum RegistryChecks {
                             "seed", .warn, "\(seed): \(otherKeyCount) more registered with a different cluster key",
                             fix: "copy their key file here if this node should join them"))
                 }
-                let probed = await ClusterChecks.seeds(endpoints.prefix(probedCount).map(\.description), probe: probe)
+                let probed = await ClusterChecks.seeds(
+                    endpoints.prefix(Self.probedCount).map(\.description), probe: probe)
                 // An entry outlives a machine that was terminated, until another node deletes it.
                 findings += probed.map {
                     $0.verdict == .fail ? DoctorFinding("seed", .warn, $0.message, fix: $0.fix) : $0

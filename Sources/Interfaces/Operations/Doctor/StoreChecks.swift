@@ -1,16 +1,12 @@
 // What `node doctor` checks of object stores and web servers. Nothing is asked of a store that nobody named: neither in the
 // configuration nor on the command line.
 
-import ClusterConfiguration
 import ClusterModel
-import OCRClient
 import ObjectStorage
 
-enum StoreChecks {
+extension Doctor {
     /// - Parameter sources: `s3://bucket/prefix` and http(s) URLs that have to be readable.
-    static func findings(
-        _ configuration: NodeConfiguration, environment: [String: String], sources: [String]
-    ) async -> [DoctorFinding] {
+    func stores(reading sources: [String]) async -> [DoctorFinding] {
         let stores: RemoteStores
         do {
             stores = try StoreAccess.stores(configuration, environment: environment)
@@ -26,7 +22,7 @@ enum StoreChecks {
     }
 
     /// Nothing where the environment names none.
-    private static func proxies(_ proxies: ProxySettings) -> [DoctorFinding] {
+    private func proxies(_ proxies: ProxySettings) -> [DoctorFinding] {
         var findings: [DoctorFinding] = []
         if let text = proxies.text { findings.append(DoctorFinding("proxy", .ok, "\(text), except for NO_PROXY")) }
         for name in proxies.unusable {
@@ -38,7 +34,7 @@ enum StoreChecks {
         return findings
     }
 
-    private static func credentials(_ s3: S3Client) async -> DoctorFinding {
+    private func credentials(_ s3: S3Client) async -> DoctorFinding {
         do throws(CredentialError) {
             guard let credentials = try await s3.credentials() else {
                 return DoctorFinding("s3 credentials", .ok, "none: requests are unsigned (anonymous)")
@@ -50,7 +46,7 @@ enum StoreChecks {
         }
     }
 
-    private static func reach(_ endpoint: StoreURL, _ client: StoreClient) async -> DoctorFinding {
+    private func reach(_ endpoint: StoreURL, _ client: StoreClient) async -> DoctorFinding {
         do throws(StoreError) {
             let status = try await client.status(at: endpoint)
             guard status != 401, status != 403 else {
@@ -67,7 +63,7 @@ enum StoreChecks {
     }
 
     /// Lists a prefix and opens its first object that is not empty, or opens one file.
-    private static func read(_ text: String, _ stores: RemoteStores) async -> DoctorFinding {
+    private func read(_ text: String, _ stores: RemoteStores) async -> DoctorFinding {
         let source = SourceReference(path: text)
         let text: String = source.withoutSecrets.text
         do throws(StoreError) {
