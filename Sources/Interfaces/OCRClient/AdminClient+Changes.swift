@@ -83,11 +83,10 @@ extension AdminClient {
         let dismissed: [String] = try await collect(JobQuery(batch: selection.batch, state: .cancelled)) {
             isChosen($0) && $0.part.isWithdrawn ? $0.job : nil
         }
-        let all: [String] = failed + dismissed
         var total = ChangeResult()
-        for start in stride(from: 0, to: all.count, by: Limits.lookupCount) where total.gap == nil {
+        for jobs in (failed + dismissed).chunked(by: Limits.lookupCount) where total.gap == nil {
             var request = Ocr_V1_CancelRequest()
-            (request.jobs, request.dismiss) = (Array(all[start...].prefix(Limits.lookupCount)), true)
+            (request.jobs, request.dismiss) = (jobs, true)
             let earlier: UInt64 = total.count
             total = ChangeResult(reply: try await stub.cancel(request, options: options))
             total.reply.count += earlier

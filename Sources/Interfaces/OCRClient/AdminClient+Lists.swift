@@ -18,12 +18,12 @@ package struct FilePage: Sendable {
 }
 
 extension AdminClient {
-    /// Passes the jobs of a query to `body`. The sequence throws at its end if jobs may be missing.
-    package func jobs<Value: Sendable>(
-        _ query: JobQuery, _ body: @escaping @Sendable (any AsyncSequence<JobLine, any Error>) async throws -> Value
+    /// Adds each job of a query to a value. Throws if jobs may be missing.
+    package func reduce<Value: Sendable>(
+        _ query: JobQuery, into initial: Value, _ add: @escaping @Sendable (inout Value, JobLine) throws -> Void
     ) async throws -> Value {
         try await stub.jobs(Ocr_V1_JobsRequest(query), options: options) {
-            try await body($0.messages.map { JobLine($0) })
+            try await $0.messages.reduce(into: initial) { try add(&$0, JobLine($1)) }
         }
     }
 
@@ -31,11 +31,7 @@ extension AdminClient {
     package func collect<Value: Sendable>(_ query: JobQuery, _ value: @escaping @Sendable (JobLine) -> Value?)
         async throws -> [Value]
     {
-        try await jobs(query) { lines in
-            var values: [Value] = []
-            for try await line in lines { if let value = value(line) { values.append(value) } }
-            return values
-        }
+        try await reduce(query, into: []) { values, line in if let value = value(line) { values.append(value) } }
     }
 
     /// Passes on the output of `node jobs`. The nodes format it where they can, which is much faster.
@@ -58,9 +54,7 @@ extension AdminClient {
         var request = Ocr_V1_JobsRequest(JobQuery(batch: batch))
         (request.distribution, request.byAccuracy) = (true, byAccuracy)
         return try await stub.jobs(request, options: options) { response in
-            var counts: [UInt64] = []
-            for try await line in response.messages where !line.distribution.isEmpty { counts = line.distribution }
-            return counts
+            try await response.messages.reduce([]) { $1.distribution.isEmpty ? $0 : $1.distribution }
         }
     }
 

@@ -13,6 +13,18 @@ import SystemSupport
 extension OperationContext {
     private static let variantFileByteLimit: Int = 16 << 20
 
+    /// The output folders that `run` has left for a user who has never started a node.
+    /// Empty if the context has a node. One that is down must not be mistaken for one without results.
+    private var earlierRuns: [[UInt8]] {
+        guard server == nil, let directory = try? dataDirectory.get(), FileStatus(directory + "/lock".utf8) == nil,
+            errno == ENOENT
+        else { return [] }
+        return RunDirectory.earlier(environment)
+    }
+
+    /// Whether `search` can take the output folders of runs in place of a node.
+    package var hasOnlyRuns: Bool { !earlierRuns.isEmpty }
+
     /// The lines of a file of name variants that concern a query.
     package static func nameVariants(in path: String, for query: String) async throws -> [String] {
         let hint: String = "list names that stand for one another on one line, as in: Schwarz, Black, Czarny"
@@ -54,7 +66,7 @@ extension OperationContext {
             folder = String(decoding: scratch.path, as: UTF8.self)
         }
         let root: (any SinkStorage)? = try text.map { try SinkResults.storage(at: $0, context: self) }
-        let paths: [[UInt8]] = root.map { [Array($0.text.utf8)] } ?? earlierRuns.map(\.folder)
+        let paths: [[UInt8]] = root.map { [Array($0.text.utf8)] } ?? earlierRuns
         if let root, batch != nil, paths.contains(where: FolderTexts.isOfRun) {
             throw OperationError.badUsage("\(root.text) was written by `run`, and has no batches", hint: "omit --batch")
         }

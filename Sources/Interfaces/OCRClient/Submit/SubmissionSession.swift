@@ -230,12 +230,14 @@ package final class SubmissionSession: Sendable {
     private func exchange(_ admin: AdminClient) async throws -> SubmissionTally {
         let (accepted, acceptance) = AsyncStream.makeStream(of: Ocr_V1_SubmitProgress.self)
         let (chunks, chunkInput) = AsyncStream.makeStream(of: [SubmitEntry].self)
-        defer {
-            stop()
+        // Lets the feed's thread and the sending side end.
+        @Sendable func end() {
+            isStopped.withLock { $0 = true }
+            for _ in 0..<Limits.submissionFlightCount { free.signal() }
             acceptance.finish()
             chunkInput.finish()
         }
-        let header = header
+        defer { end() }
         try await admin.stub.submit { [self] writer in
             var message = Ocr_V1_SubmitMessage()
             message.header = header
@@ -256,11 +258,7 @@ package final class SubmissionSession: Sendable {
             try await writer.write(message)
         } onResponse: { [self] response in
             // However the answers end, the other side must not wait for more of them.
-            defer {
-                stop()
-                acceptance.finish()
-                chunkInput.finish()
-            }
+            defer { end() }
             for try await progress in response.messages {
                 if progress.hasListing {
                     take(listing: progress)
@@ -277,12 +275,6 @@ package final class SubmissionSession: Sendable {
         report(.phaseEnded)
         for line in result.summary { report(.detail(line)) }
         return result
-    }
-
-    /// Lets the feed's thread end.
-    private func stop() {
-        isStopped.withLock { $0 = true }
-        for _ in 0..<Limits.submissionFlightCount { free.signal() }
     }
 
     /// - Parameter terms: the node's answer to the header.

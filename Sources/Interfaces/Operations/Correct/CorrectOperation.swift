@@ -4,7 +4,6 @@ import ClusterModel
 import OCRClient
 import PageFormats
 import Reports
-import Results
 import Submission
 import SystemSupport
 
@@ -25,10 +24,8 @@ extension OperationContext {
         let queue = BlockingQueue("correct")
         let listed: Listing = try await queue.run { try Self.list(paths) }
         return try await withNode { admin in
-            let paired: EditedFiles = try await admin.jobs(JobQuery(batch: batch)) { lines in
-                var files: EditedFiles = listed.files
-                for try await line in lines where line.firstPage == nil { files.offer(line.source, job: line.job) }
-                return files
+            let paired: EditedFiles = try await admin.reduce(JobQuery(batch: batch), into: listed.files) {
+                if $1.firstPage == nil { $0.offer($1.source, job: $1.job) }
             }
             // The files of one scan take turns, so that each sees the corrections of those before it.
             let groups = Dictionary(grouping: paired.files) { $0.matches.first?.job ?? "" }.sorted { $0.key < $1.key }

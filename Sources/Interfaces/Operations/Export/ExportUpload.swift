@@ -1,11 +1,9 @@
 // An export that goes to a store: in parts, as its bytes come.
 
-import ClusterConfiguration
 import ClusterModel
 import OCRClient
 import ObjectStorage
 import Results
-import Submission
 import SystemPackage
 import SystemSupport
 
@@ -115,26 +113,21 @@ extension OperationContext {
     /// Sends every file of a folder, its manifest last.
     private func put(folder: [UInt8], _ s3: S3Client, _ location: S3Location) async throws {
         let manifest = Array("manifest.json".utf8)
+        @Sendable func put(_ name: [UInt8]) async throws {
+            let ending: [UInt8] = [UInt8(ascii: "/")] + name
+            try await send(file: folder + ending, StreamingUpload(s3, location.with(key: location.key + ending)))
+        }
         try await withThrowingTaskGroup(of: Void.self) { group in
             var names = FolderFiles(folder)
-            var running = 0
+            var started = 0
             while let name = try names.next() {
                 if name == manifest { continue }
-                if running == Self.width {
-                    try await group.next()
-                    running -= 1
-                }
-                running += 1
-                group.addTask {
-                    try await send(file: folder + [UInt8(ascii: "/")] + name, Self.object(s3, location, name))
-                }
+                if started >= Self.width { try await group.next() }
+                started += 1
+                group.addTask { try await put(name) }
             }
             try await group.waitForAll()
         }
-        try await send(file: folder + [UInt8(ascii: "/")] + manifest, Self.object(s3, location, manifest))
-    }
-
-    private static func object(_ s3: S3Client, _ location: S3Location, _ name: [UInt8]) -> StreamingUpload {
-        StreamingUpload(s3, location.with(key: location.key + [UInt8(ascii: "/")] + name))
+        try await put(manifest)
     }
 }

@@ -1,7 +1,6 @@
 // The files that were recognised, for the delivery of their searchable PDFs.
 
 import ClusterModel
-import FoundationEssentials
 import Glibc
 import ImageSources
 import NodeServices
@@ -60,9 +59,7 @@ struct Originals: Sendable {
                 try await cluster.original(of: job, to: take)
                 return nil
             }
-            let stores: RemoteStores = try StoreAccess.stores(
-                try context.configuration(), environment: context.environment)
-            let transfer: ObjectTransfer = try stores.transfer(source, expected: nil)
+            let transfer: ObjectTransfer = try context.stores().transfer(source, expected: nil)
             _ = try await transfer.open()
             while let piece = try await transfer.next() { try await take(piece) }
             return nil

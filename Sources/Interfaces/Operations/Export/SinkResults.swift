@@ -1,6 +1,5 @@
 // The results of one batch as a sink has them, for `export` and `run`.
 
-import ClusterConfiguration
 import ClusterModel
 import NodeServices
 import OCRClient
@@ -70,8 +69,7 @@ struct SinkResults {
         guard let sink = Sink.normalised(try absolute(text)) else {
             throw SinkError("'\(text)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
         }
-        return try Sink.storage(
-            sink, try StoreAccess.stores(try context.configuration(), environment: context.environment))
+        return try Sink.storage(sink, try context.stores())
     }
 
     /// Returns false, and adds nothing, for a damaged segment or one of another batch.

@@ -24,6 +24,20 @@ struct PublishedModel: Sendable {
     static let detector: PublishedModel = PublishedModel(
         name: "small_det", commit: "28fe5895c24fd108c19eb3e8479f4ab385fbfc62",
         sha256: "d73e0058b7a8086bbd57f3d10b8bcd4ff95363f67e06e2762b5e814fe9c9410e")
+
+    /// The ONNX file, and the description of a recogniser, which has its characters.
+    ///
+    /// - Parameter environment: `HF_ENDPOINT` names a mirror of Hugging Face.
+    func files(_ environment: [String: String]) -> (network: ModelDownload, description: ModelDownload) {
+        let mirror: String = environment["HF_ENDPOINT"] ?? ""
+        let hub: String =
+            mirror.isEmpty ? "https://huggingface.co" : mirror.hasSuffix("/") ? String(mirror.dropLast()) : mirror
+        let folder: String = "\(hub)/PaddlePaddle/PP-OCRv6_\(name)_onnx/resolve/\(commit)"
+        return (
+            ModelDownload(url: folder + "/inference.onnx", sha256: sha256),
+            ModelDownload(url: folder + "/inference.yml", sha256: descriptionSHA256)
+        )
+    }
 }
 
 /// A published file.
@@ -50,24 +64,6 @@ struct ModelDownload: Sendable {
                 + "onnxruntime-1.32.0-cp311-cp311-manylinux_2_28_x86_64.whl",
             sha256: "5a34fc4dfeb5a7b4a74c95dcba1e773d722abda720b474edf1b0c419dc6d163d")
     #endif
-
-    /// The ONNX file of a model.
-    static func network(of model: PublishedModel, _ environment: [String: String]) -> ModelDownload {
-        ModelDownload(url: folder(of: model, environment) + "/inference.onnx", sha256: model.sha256)
-    }
-
-    /// The description of a recogniser, which has its characters.
-    static func description(of model: PublishedModel, _ environment: [String: String]) -> ModelDownload {
-        ModelDownload(url: folder(of: model, environment) + "/inference.yml", sha256: model.descriptionSHA256)
-    }
-
-    /// - Parameter environment: `HF_ENDPOINT` names a mirror of Hugging Face.
-    private static func folder(of model: PublishedModel, _ environment: [String: String]) -> String {
-        let mirror: String = environment["HF_ENDPOINT"] ?? ""
-        let hub: String =
-            mirror.isEmpty ? "https://huggingface.co" : mirror.hasSuffix("/") ? String(mirror.dropLast()) : mirror
-        return "\(hub)/PaddlePaddle/PP-OCRv6_\(model.name)_onnx/resolve/\(model.commit)"
-    }
 
     /// A model of tessdata_fast or tessdata_best 4.1.0. Debian and Ubuntu package the same version of tessdata_fast.
     /// Or a contributed model; throws `OperationError` if the set does not have that.

@@ -40,10 +40,11 @@ extension ModelInstaller {
                 } else {
                     context.report(.note("handwriting stays installed, and uses the same recognition model"))
                 }
+                let published: ModelDownload = PublishedModel.detector.files(context.environment).network
                 if let detector = local.detector {
-                    files[LineModelFiles.detectorFile] = try await read(detector, like: hub(.detector))
+                    files[LineModelFiles.detectorFile] = try await read(detector, like: published)
                 } else if files[LineModelFiles.detectorFile] == nil {
-                    files[LineModelFiles.detectorFile] = try await download(hub(.detector))
+                    files[LineModelFiles.detectorFile] = try await download(published)
                 }
             }
             if local.recogniser != nil || files[LineModelFiles.modelFile] == nil {
@@ -168,8 +169,6 @@ extension ModelInstaller {
 
     // MARK: Files
 
-    private func hub(_ model: PublishedModel) -> ModelDownload { .network(of: model, context.environment) }
-
     /// Reads a model of `--from`, and says so if it is not the published one.
     private func read(_ path: String, like published: ModelDownload) async throws -> [UInt8] {
         let model: [UInt8] = try await read(path)
@@ -181,11 +180,11 @@ extension ModelInstaller {
 
     /// The model, and its characters unless it has them itself.
     private func recogniser(_ local: LocalFiles, published: PublishedModel) async throws -> ([UInt8]?, [UInt8]?) {
-        let description: ModelDownload = .description(of: published, context.environment)
+        let (network, description) = published.files(context.environment)
         guard let path = local.recogniser else {
-            return (try await download(hub(published)), try CharacterList.lines(fromYAML: await download(description)))
+            return (try await download(network), try CharacterList.lines(fromYAML: await download(description)))
         }
-        let model: [UInt8] = try await read(path, like: hub(published))
+        let model: [UInt8] = try await read(path, like: network)
         let parent = String(path.dropLast(Self.name(of: path).count))
         if local.all.contains(parent + description.name) {
             return (model, try CharacterList.lines(fromYAML: await read(parent + description.name)))

@@ -1,6 +1,5 @@
-// Which installed model reads the transcribed pages best (docs/guides/cost.md#measure-accuracy-on-your-own-pages).
-
 import Results
+// Which installed model reads the transcribed pages best (docs/guides/cost.md#measure-accuracy-on-your-own-pages).
 
 /// The requested language against the other models of its script. The measure is the number of words found, because the error
 /// rates of a page in columns mostly reflect its reading order.

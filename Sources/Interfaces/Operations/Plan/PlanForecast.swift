@@ -42,16 +42,10 @@ extension PlanReadings {
         }
     }
 
-    package static func + (left: PlanReadings, right: PlanReadings) -> PlanReadings {
-        PlanReadings(
-            pages: left.pages + right.pages, kept: left.kept + right.kept, seconds: left.seconds + right.seconds,
-            dollars: left.dollars + right.dollars)
-    }
-
-    package static func * (readings: PlanReadings, factor: Double) -> PlanReadings {
-        PlanReadings(
-            pages: readings.pages * factor, kept: readings.kept * factor, seconds: readings.seconds * factor,
-            dollars: readings.dollars * factor)
+    /// The sum of some readings, multiplied by a factor.
+    init(sumOf all: [PlanReadings], times factor: Double) {
+        func total(_ value: (PlanReadings) -> Double) -> Double { all.map(value).reduce(0, +) * factor }
+        self.init(pages: total(\.pages), kept: total(\.kept), seconds: total(\.seconds), dollars: total(\.dollars))
     }
 }
 
@@ -106,9 +100,8 @@ package struct PlanForecast: Sendable {
         let filePageCount: Int = measurements.reduce(0) { $0 + max(1, $1.filePageCount ?? $1.pageCount) }
         self.imageCount =
             wanted.map { Double($0) * Double(measurements.count) / Double(max(1, filePageCount)) } ?? Double(imageCount)
-        secondReadings =
-            measurements.map(\.secondReadings).reduce(PlanReadings(), +)
-            * (self.imageCount / Double(max(1, measurements.count)))
+        secondReadings = PlanReadings(
+            sumOf: measurements.map(\.secondReadings), times: self.imageCount / Double(max(1, measurements.count)))
         let done = measurements.filter { $0.seconds != nil }
         let timed = done.allSatisfy(\.isFirst) ? done : done.filter { !$0.isFirst }
         let times = timed.compactMap(\.seconds)

@@ -4,13 +4,11 @@ import ClusterConfiguration
 import ClusterModel
 import Glibc
 import NodeEngine
-import NodeServices
 import NodeSupport
 import OCR
 import OCRClient
 import ObjectStorage
 import Readers
-import Results
 import Submission
 import SystemSupport
 
@@ -53,8 +51,7 @@ private struct PlanOperation {
     let context: OperationContext
 
     /// Each set of models, where it is installed, or why there is nothing to compare.
-    private func modelSets(_ settings: NodeConfiguration) throws -> [PlanReport.Models] {
-        let fast = try NodeSettings.tessdata(settings)
+    private func modelSets(_ settings: NodeConfiguration, fast: String) -> [PlanReport.Models] {
         let wanted = settings.ocr.bestTessdata
         let best = NodeSettings.optionalModels(settings, tessdata: fast).bestTessdata
         let nothing =
@@ -89,12 +86,12 @@ private struct PlanOperation {
 
     /// Blocks.
     func plan(_ feed: SourceFeed, _ settings: NodeConfiguration) throws -> PlanReport {
-        let sets = try modelSets(settings)
+        let ordinary: String = try NodeSettings.tessdata(settings)
         var found = PlanSample<PlanImage>(limit: request.sampleCount)
         var folder: TruthFolder? = try request.truth.map(TruthFolder.init)
         var byteCount: Int64 = 0
         var skipped = 0
-        let installed = sets.first?.directory.map { ModelDirectory.installed(in: $0).sorted() } ?? []
+        let installed = ModelDirectory.installed(in: ordinary).sorted()
         var readings: [String: String] = [:]
         func read(_ named: String?) -> String {
             let language: String = named ?? request.recognition.language ?? settings.ocr.namedLanguage
@@ -139,7 +136,7 @@ private struct PlanOperation {
             images: images, truths: pairs?.map(\.truth), report: report, settings: settings, context: context,
             stores: try StoreAccess.stores(settings, environment: context.environment))
         var measured: PlanLevel?
-        for var models in sets {
+        for var models in modelSets(settings, fast: ordinary) {
             // The fallback engine reads the sample once: the pages that have low confidence with the ordinary models.
             let reader: ReaderDefinition? = report.forecasts.isEmpty ? asked : nil
             let level: PlanLevel? = models.directory.map {
@@ -156,7 +153,6 @@ private struct PlanOperation {
         }
         inS3.scale(by: measured?.forecast.map { $0.imageCount / Double(found.count) } ?? 1)
         report.s3 = S3Forecast(inS3, sample: files, machines: machines, hours: measured?.forecast?.hours?.value)
-        guard let ordinary = sets.first?.directory else { return report }
         for quality in Profile.Quality.allCases {
             var profile: Profile = profile
             profile.quality = quality

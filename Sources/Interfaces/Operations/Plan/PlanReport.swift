@@ -50,7 +50,8 @@ package struct PlanReport: Sendable {
     // MARK: JSON
 
     package var json: JSONValue {
-        .object(
+        let bill: (String, JSONValue) = ("s3", s3?.json ?? .null)
+        return .object(
             [
                 ("images", JSONValue(imageCount)), ("bytes", JSONValue(Int(byteCount))),
                 ("skipped", JSONValue(skippedCount)),
@@ -59,12 +60,7 @@ package struct PlanReport: Sendable {
                 ("pages", JSONValue(pageCount)), ("quality", .text(quality)), ("cpu_seconds", .double(cpuSeconds)),
                 ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
                 ("levels", .array(levels.map { .object(Self.members($0)) })),
-            ] + optionalMembers)
-    }
-
-    private var optionalMembers: [(String, JSONValue)] {
-        let bill: [(String, JSONValue)] = [("s3", s3?.json ?? JSONValue.null)]
-        return readerMembers + truthMembers + comparisonMembers + bill
+            ] + readerMembers + truthMembers + comparisonMembers + [bill])
     }
 
     private var comparisonMembers: [(String, JSONValue)] {

@@ -92,19 +92,17 @@ final class PlanRun: Sendable {
     }
 
     private func note(_ outcome: WorkOutcome, of index: Int, on slot: SlotIndex?, cpuSeconds: Double?) {
-        let isFirst = state.withLock { state in
-            slot.map { state.loaded[$0, default: []].insert(images[index].language).inserted } ?? true
-        }
         var measurement: PlanMeasurement
         switch outcome {
-        case .recognised(let stored): measurement = Self.measurement(stored, pageCount: nil, isFirst: isFirst)
-        case .recognisedFirstPart(let stored, let pageCount):
-            measurement = Self.measurement(stored, pageCount: pageCount, isFirst: isFirst)
-        case .failed(let failure): measurement = PlanMeasurement(failure: failure, isFirst: isFirst)
-        case .returned: measurement = PlanMeasurement(failure: Failure(.interrupted, "given back"), isFirst: isFirst)
+        case .recognised(let stored): measurement = Self.measurement(stored, pageCount: nil)
+        case .recognisedFirstPart(let stored, let count): measurement = Self.measurement(stored, pageCount: count)
+        case .failed(let failure): measurement = PlanMeasurement(failure: failure)
+        case .returned: measurement = PlanMeasurement(failure: Failure(.interrupted, "given back"))
         }
         if !keepsTexts { measurement.texts = [] }
         let ended = state.withLock { state in
+            measurement.isFirst =
+                slot.map { state.loaded[$0, default: []].insert(images[index].language).inserted } ?? true
             if let slot, let cpuSeconds {
                 measurement.cpuSeconds = max(
                     0, cpuSeconds - (state.cpuSeconds.updateValue(cpuSeconds, forKey: slot) ?? 0))
@@ -116,14 +114,14 @@ final class PlanRun: Sendable {
     }
 
     /// - Parameter pageCount: of the file, where only its first pages were recognised: the others take as long.
-    private static func measurement(_ stored: StoredResult, pageCount: Int?, isFirst: Bool) -> PlanMeasurement {
+    private static func measurement(_ stored: StoredResult, pageCount: Int?) -> PlanMeasurement {
         guard let result = try? ResultCodec.decode(stored.body) else {
-            return PlanMeasurement(failure: Failure(.workerProtocol, "a result that cannot be read"), isFirst: isFirst)
+            return PlanMeasurement(failure: Failure(.workerProtocol, "a result that cannot be read"))
         }
         let part = pageCount.map { Double($0) / Double(max(1, result.pages.count)) } ?? 1
         return PlanMeasurement(
             seconds: Double(result.milliseconds) / 1_000 * part, confidence: result.confidence.map(Double.init),
-            isFirst: isFirst, secondReadings: PlanReadings(result.pages, part: part), pageCount: result.pages.count,
+            secondReadings: PlanReadings(result.pages, part: part), pageCount: result.pages.count,
             filePageCount: result.filePageCount, texts: result.pages.map(\.text))
     }
 }

@@ -5,7 +5,6 @@ import ClusterModel
 import FoundationEssentials
 import NodeEngine
 import Readers
-import Synchronization
 import SystemSupport
 import WorkerPool
 
@@ -51,7 +50,7 @@ extension OperationContext {
             prefetchBytes: settings.worker.prefetchByteCount, product: .pictures)
         // A pool keeps a job waiting for as long as its workers cannot start.
         let timeout: Duration = pool.startDeadline + pool.hardDeadline
-        switch await BlockingQueue("reader-test").run({ workers.run(assignment, within: timeout) }) {
+        switch await workers.run(assignment, within: timeout) {
         case .recognised(let image), .recognisedFirstPart(let image, _): return image.body
         case .failed(let failure):
             throw OperationError("cannot read \(source): \(failure.detail)", hint: "name one image or PDF file")
@@ -62,22 +61,16 @@ extension OperationContext {
 }
 
 extension SampleWorkers {
-    /// Starts the workers, runs one job and stops them; `returned` if the time has run out. Blocks.
-    fileprivate func run(_ assignment: Assignment, within timeout: Duration) -> WorkOutcome {
-        let outcome = Mutex<WorkOutcome?>(nil)
-        let ended = MonotonicCondition()
-        start()
-        defer { stop() }
-        recognise(assignment) { _, reported in
-            outcome.withLock { $0 = reported }
-            ended.lock()
-            ended.signal()
-            ended.unlock()
-        }
-        let deadline: ContinuousClock.Instant = .now + timeout
-        ended.lock()
-        while outcome.withLock({ $0 == nil }), ended.wait(until: deadline) {}
-        ended.unlock()
-        return outcome.withLock { $0 } ?? .returned
+    /// Starts the workers, runs one job and stops them; `returned` if the time has run out.
+    fileprivate func run(_ assignment: Assignment, within timeout: Duration) async -> WorkOutcome {
+        let queue = BlockingQueue("reader-test")
+        let (outcomes, end) = AsyncStream.makeStream(of: WorkOutcome.self)
+        await queue.run { self.start() }
+        recognise(assignment) { end.yield($1) }
+        let timer = Task { if (try? await Task.sleep(for: timeout)) != nil { end.finish() } }
+        let outcome: WorkOutcome? = await outcomes.first { _ in true }
+        timer.cancel()
+        await queue.run { self.stop() }
+        return outcome ?? .returned
     }
 }

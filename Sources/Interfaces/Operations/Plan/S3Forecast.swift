@@ -178,29 +178,26 @@ package struct S3Forecast: Hashable, Sendable {
 
     /// The value of `s3` in `plan --json`.
     var json: JSONValue {
-        let members: [(String, JSONValue)] = [
+        .object([
             ("text", Self.object(for: text)), ("pdf_layer", Self.object(for: pdfLayer)),
             ("cold_storage", .array(coldStorage.map { Self.object(for: $0) })),
             ("unknown_class_objects", JSONValue(unknownClassCount)),
-        ]
-        return .object(members)
+        ])
     }
 
     private static func object(for bill: Bill) -> JSONValue {
-        let members: [(String, JSONValue)] = [
+        .object([
             ("list_requests", JSONValue(bill.listCount)), ("get_requests", JSONValue(bill.getCount)),
             ("put_requests", JSONValue(bill.putCount)), ("request_dollars", .double(bill.requestDollars)),
             ("retrieval_dollars", .double(bill.retrievalDollars)), ("dollars", .double(bill.dollars)),
-        ]
-        return .object(members)
+        ])
     }
 
     private static func object(for cold: ColdStorage) -> JSONValue {
-        let members: [(String, JSONValue)] = [
+        .object([
             ("storage_class", .text(cold.storageClass.rawValue)), ("objects", JSONValue(cold.objectCount)),
             ("bytes", .integer(cold.byteCount)), ("needs_restore", .bool(cold.storageClass.isArchived)),
             ("dollars", .double(cold.dollars)),
-        ]
-        return .object(members)
+        ])
     }
 }

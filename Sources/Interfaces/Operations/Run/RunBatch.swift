@@ -27,7 +27,7 @@ struct RunBatch: Sendable {
     let wasBusy: Bool
     private let language: String
     /// Hashes of the jobs that had ended, with their epochs.
-    private let ended: Set<UInt64>
+    private var ended: Set<UInt64> = []
 
     init(named name: String, _ admin: AdminClient) async throws {
         self.name = name
@@ -35,14 +35,9 @@ struct RunBatch: Sendable {
         isNew = detail == nil
         wasBusy = detail.map { $0.counts.remaining + $0.watches > 0 } ?? false
         language = detail?.language ?? ""
-        guard detail != nil else {
-            ended = []
-            return
-        }
-        ended = try await admin.jobs(JobQuery(batch: name)) { lines in
-            var ended: Set<UInt64> = []
-            for try await line in lines where Self.hasEnded(line) { ended.insert(Self.version(line)) }
-            return ended
+        guard !isNew else { return }
+        ended = try await admin.reduce(JobQuery(batch: name), into: []) { ended, line in
+            if Self.hasEnded(line) { ended.insert(Self.version(line)) }
         }
     }
 
@@ -65,16 +60,14 @@ struct RunBatch: Sendable {
     /// another language now. Cancels unfinished jobs whose sources are no longer wanted.
     func align(with selection: RunSelection, _ input: RunInput, _ admin: AdminClient) async throws -> History {
         guard !isNew else { return History() }
-        let changes: Changes = try await admin.jobs(JobQuery(batch: name)) { lines in
-            var changes = Changes()
-            for try await line in lines { note(line, selection, input, in: &changes) }
-            return changes
+        let changes: Changes = try await admin.reduce(JobQuery(batch: name), into: Changes()) { changes, line in
+            note(line, selection, input, in: &changes)
         }
-        for jobs in Self.chunks(changes.cancelled) {
+        for jobs in changes.cancelled.chunked(by: Limits.operationJobCount) {
             try await admin.cancel(JobSelection(batch: name, ids: jobs)).requireWhole()
         }
         try await relabel(changes.languages, selection, admin)
-        for jobs in Self.chunks(changes.restarted) {
+        for jobs in changes.restarted.chunked(by: Limits.operationJobCount) {
             try await admin.retry(JobSelection(batch: name, ids: jobs)).requireWhole()
         }
         for pass in try await readerPasses(admin) where pass.counts.cancelled > 0 {
@@ -180,12 +173,6 @@ struct RunBatch: Sendable {
         let all: [BatchDetail] = try await admin.batches().batches
         guard let reader = all.first(where: { $0.counts.name == name })?.profile.reader else { return [] }
         return all.filter { $0.improves == name && $0.profile.reader == reader }
-    }
-
-    private static func chunks(_ jobs: [String]) -> [[String]] {
-        stride(from: 0, to: jobs.count, by: Limits.operationJobCount).map {
-            Array(jobs[$0...].prefix(Limits.operationJobCount))
-        }
     }
 }
 

@@ -61,19 +61,18 @@ struct RunDirectory {
             directory + "/output", with: pointer.dropLast(Self.stateFile.count), synchronises: false)
     }
 
-    /// The output folders of this user's temporary nodes, and their data directories. The latest is first.
-    static func earlier(_ environment: [String: String]) -> [(folder: [UInt8], directory: String)] {
+    /// The output folders of this user's temporary nodes. The latest is first.
+    static func earlier(_ environment: [String: String]) -> [[UInt8]] {
         let state: String = stateFolder(environment)
-        let runs: [(folder: [UInt8], directory: String, time: Int)] = ((try? Files.names(in: state)) ?? []).compactMap {
-            name in
+        let runs: [(folder: [UInt8], time: Int)] = ((try? Files.names(in: state)) ?? []).compactMap { name in
             var status = stat()
             guard let folder = try? Files.read("\(state)/\(name)/output", upTo: Int(PATH_MAX)),
                 Self.name(in: folder + stateFile) == name,
                 stat("\(state)/\(name)/output", &status) == 0, status.st_uid == geteuid()
             else { return nil }
-            return (folder, "\(state)/\(name)", status.st_mtim.tv_sec * 1_000_000_000 + status.st_mtim.tv_nsec)
+            return (folder, status.st_mtim.tv_sec * 1_000_000_000 + status.st_mtim.tv_nsec)
         }
-        return runs.sorted { $0.time > $1.time }.map { ($0.folder, $0.directory) }
+        return runs.sorted { $0.time > $1.time }.map(\.folder)
     }
 
     private static func write(_ name: String, to path: [UInt8]) {

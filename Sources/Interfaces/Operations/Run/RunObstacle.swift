@@ -110,7 +110,7 @@ struct RunObstacleMonitor: Sendable {
                 say(problem, about: problem)
                 if isOverdue { return .unavailable(problem) }
             } else if now == ended, let first = unfinished.first, first.counts.running == 0,
-                let obstacle = try? await obstacle(of: first, status, admin)
+                let obstacle = await obstacle(of: first, status, admin)
             {
                 if obstacle.abortReason(isOverdue: false) == nil {
                     say(
@@ -133,18 +133,14 @@ struct RunObstacleMonitor: Sendable {
         }.first
     }
 
-    /// Nil if some job of the batch may only be waiting for its turn.
-    private func obstacle(of batch: BatchDetail, _ status: StatusReport, _ admin: AdminClient)
-        async throws -> RunObstacle?
-    {
-        try await admin.jobs(JobQuery(batch: batch.counts.label, state: .pending)) { lines in
-            var obstacle = RunObstacle(status, profile: batch.profile)
-            for try await line in lines {
-                guard obstacle.add(line.source, language: line.part.language) else {
-                    return nil
-                }
-            }
-            return obstacle.text.isEmpty ? nil : obstacle
+    /// Nil if some job of the batch may only be waiting for its turn, or if the jobs cannot be listed.
+    private func obstacle(of batch: BatchDetail, _ status: StatusReport, _ admin: AdminClient) async -> RunObstacle? {
+        struct MayRun: Error {}
+        let pending = JobQuery(batch: batch.counts.label, state: .pending)
+        let obstacle = try? await admin.reduce(pending, into: RunObstacle(status, profile: batch.profile)) {
+            // One such job settles it, so the rest of the list is not read.
+            if !$0.add($1.source, language: $1.part.language) { throw MayRun() }
         }
+        return obstacle?.text.isEmpty == false ? obstacle : nil
     }
 }

@@ -28,8 +28,7 @@ extension OperationContext {
 private final class RunOperation: Sendable {
     /// The node that does the work.
     private struct Worker: Sendable {
-        /// Nil for the context's remote node.
-        let directory: [UInt8]?
+        let cluster: OCRCluster
         let node: RunNode
         /// Set if the node was started for this run.
         var own: PrivateNode?
@@ -110,7 +109,7 @@ private final class RunOperation: Sendable {
         let node: String = HumanText.printable(name)
         if !batch.wasBusy {
             do {
-                let count: UInt64 = try await withNode(worker) {
+                let count: UInt64 = try await worker.cluster.withNode {
                     try await batch.cancel($0.within(Self.answerTimeout))
                 }
                 return context.report(
@@ -157,22 +156,14 @@ private final class RunOperation: Sendable {
         }
     }
 
-    private func withNode<Value: Sendable>(_ worker: Worker, _ body: @Sendable (AdminClient) async throws -> Value)
-        async throws -> Value
-    {
-        guard let directory = worker.directory else { return try await context.withNode(body) }
-        return try await NodeClient.with(dataDirectory: directory, body)
-    }
-
     /// The remote node, or the running node if it can do the work as asked, or else a new one.
     private func worker(for input: RunInput, _ runDirectory: RunDirectory) async throws -> Worker {
         if context.server != nil {
             if request.workers != nil {
                 context.report(.warning("--workers is ignored, because a remote node does the work"))
             }
-            return Worker(
-                directory: nil, node: .running(name: try await context.withNode { try await $0.ping().name })
-            )
+            let name: String = try await context.withNode { try await $0.ping().name }
+            return Worker(cluster: try context.cluster(), node: .running(name: name))
         }
         let usual = try context.dataDirectory.get()
         // Only a node of its own can keep to a number of workers.
@@ -185,7 +176,7 @@ private final class RunOperation: Sendable {
                 if request.workers != nil {
                     context.report(.warning("--workers is ignored, because --data-dir names a running node"))
                 }
-                return Worker(directory: usual, node: .running(name: answer.name))
+                return Worker(cluster: try context.cluster(), node: .running(name: answer.name))
             }
         }
         var flags = context.configurationFile.map { ["--config", DataDirectories.absolute($0)] } ?? []
@@ -201,13 +192,14 @@ private final class RunOperation: Sendable {
         let own = try await PrivateNode.start(at: path, flags: flags, context: context)
         runDirectory.noteNode()
         return Worker(
-            directory: directory, node: .temporary(state: runDirectory.isScratch ? nil : path), own: own,
+            cluster: OCRCluster(.dataDirectory(directory)),
+            node: .temporary(state: runDirectory.isScratch ? nil : path), own: own,
             isExclusive: runDirectory.isForRunsOnly)
     }
 
     private func remove(_ batch: String, _ worker: Worker) async {
         do {
-            _ = try await withNode(worker) { try await $0.within(Self.answerTimeout).remove(batch: batch) }
+            _ = try await worker.cluster.withNode { try await $0.within(Self.answerTimeout).remove(batch: batch) }
         } catch {
             guard OperationError(from: error).kind != .notFound else { return }
             context.report(.warning("the batch of this run could not be removed; to remove it: node batch rm \(batch)"))
@@ -225,7 +217,7 @@ private final class RunOperation: Sendable {
             listed.finder.outputFolder = try request.folder.map(SourceFeed.absolute)
         }
         let feed: SourceFeed = listed
-        return try await withNode(worker) { [self] admin in
+        return try await worker.cluster.withNode { [self] admin in
             var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
             if worker.own == nil { header = try await context.uploadModels(of: header, admin) }
             let uploader: FileUploader? = try uploader(for: header)
@@ -274,7 +266,7 @@ private final class RunOperation: Sendable {
 
     /// What the sources under S3 prefixes begin with. The results of `scans-closed/` are not stale to a run of `scans`.
     private func scopes(of prefixes: [[UInt8]]) async -> [[UInt8]] {
-        guard request.folder != nil, !prefixes.isEmpty, let s3 = try? context.stores(attemptLimit: .max).s3 else {
+        guard request.folder != nil, !prefixes.isEmpty, let s3 = try? context.stores().s3 else {
             return []
         }
         var scopes: [[UInt8]] = []

@@ -72,14 +72,9 @@ package enum NodeSettings {
             provider = known
         }
         let endpoint = settings.metadataEndpoint.isEmpty ? nil : settings.metadataEndpoint
-        let cloud: Cloud?
-        switch provider {
-        case .none: return nil
-        case .auto: cloud = nil
-        case .ec2: cloud = .ec2
-        case .gcp: cloud = .gcp
-        case .azure: cloud = .azure
-        }
+        guard provider != .none else { return nil }
+        // `auto` names no cloud, so the machine decides.
+        let cloud = Cloud(rawValue: provider.rawValue)
         guard let metadata = MetadataEndpoint.find(named: cloud, endpoint: endpoint, machine: machine) else {
             guard let endpoint else { return nil }
             throw OperationError(

@@ -96,15 +96,10 @@ package enum StoreAccess {
     static func addressing(
         _ configuration: NodeConfiguration, _ context: CredentialContext
     ) throws -> S3Addressing {
-        func first(_ configured: String, _ names: String...) -> (text: String, location: String)? {
-            if !configured.isEmpty { return (configured, "[s3] endpoint") }
-            for name in names {
-                if let text = context.environment[name], !text.isEmpty { return (text, name) }
-            }
-            return nil
-        }
+        let variables = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].map { (context.environment[$0] ?? "", $0) }
+        let endpoints: [(text: String, location: String)] = [(configuration.s3.endpoint, "[s3] endpoint")] + variables
         var addressing = S3Addressing()
-        if let (text, location) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
+        if let (text, location) = endpoints.first(where: { !$0.text.isEmpty }) {
             guard let url = StoreURL(text) else {
                 throw OperationError(
                     "\(location) '\(text)' is not a valid object store endpoint",
@@ -139,7 +134,7 @@ package enum StoreAccess {
 
 extension OperationContext {
     /// The stores of the configuration, with at most this many attempts for a request.
-    func stores(attemptLimit: Int) throws -> RemoteStores {
+    func stores(attemptLimit: Int = .max) throws -> RemoteStores {
         var configuration: NodeConfiguration = try configuration()
         configuration.http.attempts = min(configuration.http.attempts, attemptLimit)
         return try StoreAccess.stores(configuration, environment: environment)

@@ -58,10 +58,6 @@ package struct BatchState: Sendable {
     }
 }
 
-private final class LatestProgress: Sendable {
-    let value = Mutex<WaitProgress?>(nil)
-}
-
 extension OperationContext {
     /// How much longer a batch without pending jobs has to become final.
     private static let confirmationTime: Duration = .seconds(3)
@@ -76,12 +72,13 @@ extension OperationContext {
 
     /// The state of a batch as soon as it is final, or after `timeout`.
     package func state(ofBatch name: String, timeout: Duration) async throws -> BatchState {
-        let latest = LatestProgress()
+        let reported = Mutex<WaitProgress?>(nil)
+        let latest: @Sendable () -> WaitProgress? = { reported.withLock { $0 } }
         let (running, noteRunning) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         var context: OperationContext = self
         context.report = { event in
             guard case .progress(let progress) = event else { return }
-            latest.value.withLock { $0 = progress }
+            reported.withLock { $0 = progress }
             if !progress.finished, !progress.stalled { noteRunning.yield() }
         }
         return try await withThrowingTaskGroup(of: BatchState?.self) { group in
@@ -93,7 +90,7 @@ extension OperationContext {
                         progress: result.progress,
                         result: result)
                 } catch {
-                    guard let last = latest.value.withLock({ $0 }), last.stalled else { throw error }
+                    guard let last = latest(), last.stalled else { throw error }
                     // A sink that cannot be checked now may be readable later, so that state is not final.
                     let isFinal: Bool = last.unproved?.isFinal ?? true
                     return BatchState(
@@ -105,10 +102,8 @@ extension OperationContext {
                 for await _ in running { break }
                 try await Task.sleep(for: timeout)
                 // A cluster confirms the end of a batch by a second survey, so its first answer is never final.
-                if latest.value.withLock({ $0.map { $0.remaining } }) == 0 {
-                    try await Task.sleep(for: Self.confirmationTime)
-                }
-                guard let last = latest.value.withLock({ $0 }), !last.finished, !last.stalled else { return nil }
+                if latest()?.remaining == 0 { try await Task.sleep(for: Self.confirmationTime) }
+                guard let last = latest(), !last.finished, !last.stalled else { return nil }
                 return BatchState(name: name, verdict: .running, progress: last, result: nil)
             }
             defer { group.cancelAll() }
