@@ -3,7 +3,6 @@
 import ClusterModel
 import Dashboard
 import OCRClient
-import Operations
 import Reports
 import Results
 
@@ -19,12 +18,13 @@ extension AdminAnswers {
         case .retryFailed(let batch, let reason?):
             try await retry(try await failedJobs(in: batch).filter { $0.failure?.code == reason }.map(\.job))
         case .retryFile(let job): try await retry(try await file(of: job))
-        case .cancel(let batch): try await cancel(JobSelection(batch: batch))
-        case .cancelFile(let job): try await cancel(try await file(of: job))
+        case .cancel(let batch): Self.answer("Cancelled", try await client.cancel(JobSelection(batch: batch)))
+        case .cancelFile(let job): Self.answer("Cancelled", try await client.cancel(file(of: job)))
         case .dismiss(let batch, let reason):
             Self.answer(
                 "Dismissed", try await client.within(nil).dismiss(JobSelection(batch: batch), reason: reason))
-        case .remove(let batch): try await remove(batch)
+        case .remove(let batch):
+            ChangeAnswer("Deleted the batch and its results.", count: try await client.remove(batch: batch))
         case .pause(let node): try await pause(node)
         case .resume(let node): try await resume(node)
         case .resumeCluster: try await resume(nil)
@@ -43,18 +43,9 @@ extension AdminAnswers {
         Self.answer("Requeued", try await client.retry(selection, onlyFailed: onlyFailed))
     }
 
-    private func cancel(_ selection: JobSelection) async throws -> ChangeAnswer {
-        Self.answer("Cancelled", try await client.cancel(selection))
-    }
-
     private func file(of job: String) async throws -> JobSelection {
         let line = try await self.job(job, withResult: false).line
         return JobSelection(batch: line.batch, sources: [line.source.bytes])
-    }
-
-    private func remove(_ batch: String) async throws -> ChangeAnswer {
-        ChangeAnswer(
-            "Deleted the batch and its results.", count: try await client.remove(batch: batch))
     }
 
     private static func answer(_ verb: String, _ changed: ChangeResult) -> ChangeAnswer {

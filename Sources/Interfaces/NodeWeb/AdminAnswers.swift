@@ -10,7 +10,6 @@ import OCRClient
 import Operations
 import Reports
 import Results
-import Synchronization
 
 /// Asks this node as a command does.
 struct AdminAnswers: Answers {
@@ -65,12 +64,10 @@ struct AdminAnswers: Answers {
     private func failures(_ total: UInt64, in batch: String? = nil) async throws -> FailureSummary {
         // Not remembered: the first failure must show at once.
         guard total > 0 else { return FailureSummary() }
-        if var known = failures.value(of: batch, with: total, at: .now) {
-            known.total = total
-            return known
+        var summary: FailureSummary = try await failures.value(of: batch, with: total) {
+            FailureSummary(try await failedJobs(in: batch), total: total)
         }
-        let summary = FailureSummary(try await failedJobs(in: batch), total: total)
-        failures.keep(summary, of: batch, with: total, at: .now)
+        summary.total = total
         return summary
     }
 

@@ -108,22 +108,21 @@ package final class DownloadProcess: Sendable {
     /// The next bytes; nil after the last. Throws what the export has failed with. A cancelled task ends the export.
     func next() async throws -> [UInt8]? {
         try await withTaskCancellationHandler {
-            try await read()
+            try await reads.run(read)
         } onCancel: {
             process.killAll()
         }
     }
 
-    private func read() async throws -> [UInt8]? {
-        try await reads.run { [self] in
-            let piece: [UInt8] = try output.readSome(upTo: Self.pieceByteCount)
-            guard piece.isEmpty else { return piece }
-            let said: [UInt8] = try errors.read(upTo: Self.pieceByteCount)
-            let status: Int32 = process.wait()
-            guard status != 0 else { return nil }
-            throw (try? JSONDecoder().decode(OperationError.self, from: Data(said.split(separator: 0x0A).last ?? [])))
-                ?? OperationError("the export failed (exit \(status))", kind: .unavailable)
-        }
+    /// Blocks.
+    @Sendable private func read() throws -> [UInt8]? {
+        let piece: [UInt8] = try output.readSome(upTo: Self.pieceByteCount)
+        guard piece.isEmpty else { return piece }
+        let said: [UInt8] = try errors.read(upTo: Self.pieceByteCount)
+        let status: Int32 = process.wait()
+        guard status != 0 else { return nil }
+        throw (try? JSONDecoder().decode(OperationError.self, from: Data(said.split(separator: 0x0A).last ?? [])))
+            ?? OperationError("the export failed (exit \(status))", kind: .unavailable)
     }
 
     /// The child's side. Returns its exit status.

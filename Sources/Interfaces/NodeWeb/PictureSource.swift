@@ -8,7 +8,6 @@ import NodeSupport
 import OCRClient
 import Reports
 import Results
-import SystemSupport
 import Wire
 import WorkerPool
 
@@ -22,9 +21,9 @@ struct PictureSource: Sendable {
     private static let canvasReader: (name: String, sidePixels: Int) = ("canvas", 3_600)
     private static let memoryAge: Duration = .seconds(600)
 
-    private let workers: VerifyWorkers
+    let workers: VerifyWorkers
     /// Their own, so that no picture waits for a recognition.
-    private let recognisers: VerifyWorkers
+    let recognisers: VerifyWorkers
     /// About 15 kB each: the longest list of hits.
     private let thumbnails = AnswerCache<Picture>(lasting: memoryAge, capacity: 500)
     /// Up to a megabyte each.
@@ -41,14 +40,6 @@ struct PictureSource: Sendable {
             Self.thumbnailReader: Self.thumbnailSidePixels, Self.canvasReader.name: Self.canvasReader.sidePixels,
         ]
         workers = host.makeWorkers(scaling, for: .pictures)
-    }
-
-    /// Ends what is being made.
-    func stop() async {
-        await BlockingQueue("stop-pictures").run { [workers, recognisers] in
-            workers.stop()
-            recognisers.stop()
-        }
     }
 
     /// - Parameter page: as in the whole file, from 1; nil: the first of the job.

@@ -1,12 +1,10 @@
 // What a running node does over HTTP: it delivers webhooks and, with `--http`, serves the dashboard and the API.
 
-import ClusterModel
 import Dashboard
 import Logging
 import NodeServices
 import NodeSupport
 import OCRClient
-import ObjectStorage
 import Operations
 import SystemSupport
 
@@ -15,7 +13,6 @@ package struct WebSite: FrontEnd {
     private struct Served {
         let server: DashboardServer
         let connection: Task<Void, Never>
-        let pictures: PictureSource
         let api: API
     }
 
@@ -54,24 +51,20 @@ package struct WebSite: FrontEnd {
                 node.logger.warning("only this user and root can open the dashboard: \(error)")
             }
         }
-        let pictures = PictureSource(node)
         let (admin, connection) = try NodeClient.attach(toSocket: node.socketPath)
         var isServing: Bool = false
         defer { if !isServing { connection.cancel() } }
-        let answers = AdminAnswers(
-            client: admin.within(AdminAnswers.timeout), host: node, pictures: pictures, context: context)
-        let api = try await API(node, rules: rules, context: context, admin: admin, answers: answers)
+        let api = try await API(node, rules: rules, context: context, admin: admin)
         let server = try await DashboardServer.start(
-            settings, answers, api: api.routes, meter: api.meter, logger: node.logger)
+            settings, api.answers, api: api.routes, meter: api.meter, logger: node.logger)
         node.logger.info("the dashboard is at \(server.address)")
         isServing = true
-        return Served(server: server, connection: connection, pictures: pictures, api: api)
+        return Served(server: server, connection: connection, api: api)
     }
 
     package func closePort() async {
         webhooks.cancel()
         await served?.server.closePort()
-        await served?.pictures.stop()
         await served?.api.stopWorkers()
     }
 

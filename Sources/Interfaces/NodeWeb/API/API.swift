@@ -34,19 +34,22 @@ struct API: Sendable {
 
     private static let readinessTimeout: Duration = .seconds(1)
 
-    init(
-        _ node: HostNode, rules: CallerRules, context: OperationContext, admin: AdminClient,
-        answers: AdminAnswers
-    ) async throws {
-        (host, self.rules, self.context, self.admin, self.answers) = (node, rules, context, admin, answers)
+    init(_ node: HostNode, rules: CallerRules, context: OperationContext, admin: AdminClient) async throws {
+        (host, self.rules, self.context, self.admin) = (node, rules, context, admin)
+        answers = AdminAnswers(
+            client: admin.within(AdminAnswers.timeout), host: node, pictures: PictureSource(node), context: context)
         incoming = try await IncomingFiles(
             in: node.options.dataDirectory, byteLimit: node.options.workers.limits.maximumBytes)
         workers = node.makePriorityWorkers()
         meter = APIMeter(slots: node.options.workers.slots)
     }
 
-    /// Ends the recognitions in progress, and refuses later ones.
-    func stopWorkers() async { await BlockingQueue("stop-api").run { [workers] in workers.stop() } }
+    /// Ends the pictures and recognitions in progress, and refuses later ones.
+    func stopWorkers() async {
+        await BlockingQueue("stop-api").run {
+            for pool in [answers.pictures.workers, answers.pictures.recognisers, workers] { pool.stop() }
+        }
+    }
 
     var healthy: Response { JSONValue.object([("status", .text("ok"))]).response() }
 
