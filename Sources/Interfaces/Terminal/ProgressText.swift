@@ -1,7 +1,5 @@
 // Progress bars and the text form of sources in messages.
 
-import ClusterModel
-
 /// A bar of characters.
 package enum ProgressText {
     /// Of a bar that has room.

@@ -20,85 +20,62 @@ extension StatusReport {
     }
 
     private static func facts(_ node: NodeStatus) -> [String] {
+        var table = TextTable([.text(""), .text("")])
+        func add(_ name: String, _ value: String?) {
+            if let value { table.add([name, value].map(HumanText.printable)) }
+        }
         let dash = "–"
         let busy = "\(HumanText.count(node.busy)) of \(HumanText.count(node.workers)) workers busy"
         let rate = HumanText.rate(node.jobsPerSecond)
         let pages = node.pagesPerSecond != nil ? ", \(HumanText.rate(node.pagesPerSecond)) pages/s" : ""
-        var facts = [
-            ("name", HumanText.printable(node.name)), ("id", HumanText.printable(node.id)),
-            ("address", HumanText.printable(node.address)),
-            ("state", node.state.rawValue + (node.paused == true ? ", paused" : "")),
-            ("version", node.version.isEmpty ? dash : HumanText.printable(node.version)),
-            ("starts", node.boot?.description ?? dash),
-            ("incarnation", node.incarnation?.description ?? dash),
-            ("last update", HumanText.duration(node.ageSeconds) + " ago"),
-            ("zone", node.zone.map(HumanText.printable) ?? dash),
-            ("work", "\(busy), \(rate) jobs/s\(pages)"),
-            (
-                "jobs",
-                "\(HumanText.count(node.pending)) pending, \(HumanText.count(node.running)) running, "
-                    + "\(HumanText.count(node.done)) done"
-                    + (node.reused ?? 0 > 0 ? " (\(HumanText.count(node.reused)) reused)" : "")
-                    + ", \(HumanText.count(node.failed)) failed"
-            ),
-            (
-                "images fetched",
-                "\(HumanText.count(node.fetchedImages)), "
-                    + HumanText.bytes(node.fetchedBytes)
-            ),
-            ("queue ETA", HumanText.duration(node.secondsToDrain)),
-            (
-                "shards",
-                "\(HumanText.count(node.shardsPrimary)) as primary, "
-                    + "\(HumanText.count(node.shardsHeld)) held"
-            ),
-            ("stolen", "\(HumanText.count(node.stolenIn)) in, \(HumanText.count(node.stolenOut)) out"),
-            (
-                "leases",
-                "\(HumanText.count(node.leased)) given, \(HumanText.count(node.held)) taken"
-            ),
-            ("outbox", HumanText.count(node.outbox)),
-            ("suspicions refuted", HumanText.count(node.suspicionsRefuted)),
-        ]
-        if node.waitingSeconds != nil { facts.append(("waiting for images", waitingText(node))) }
-        if let drainDeadline = node.drainDeadline { facts.append(("stops within", HumanText.duration(drainDeadline))) }
-        if let drainReason = node.drainReason { facts.append(("reason", HumanText.printable(drainReason))) }
-        if let cloudNotice = node.cloudNotice { facts.append(("cloud", HumanText.printable(cloudNotice))) }
-        if node.stealing == false { facts.append(("stealing", "off: finishing its own queue")) }
-        if let ledgerProblem = node.ledgerProblem { facts.append(("ledger", HumanText.printable(ledgerProblem))) }
-        if let datagramsBlocked = node.datagramsBlocked {
-            facts.append(("datagrams", datagramsBlocked ? "blocked: reachable over TCP but not UDP" : "arrive"))
-        }
-        if let dropped = droppedText(node) { facts.append(("dropped", dropped)) }
-        if let refused = refusedText(node) { facts.append(("refused connections", refused)) }
-        if let malformedRequests = node.malformedRequests, malformedRequests > 0 {
-            facts.append(("malformed requests", HumanText.count(malformedRequests)))
-        }
-        if let pid = node.pid { facts.append(("process", String(pid))) }
-        if let uptimeSeconds = node.uptimeSeconds { facts.append(("up", HumanText.duration(uptimeSeconds))) }
-        if let rssBytes = node.rssBytes { facts.append(("memory", HumanText.bytes(rssBytes))) }
-        if let sandbox = node.sandbox { facts.append(("sandbox", HumanText.printable(sandbox))) }
-        if let engineMode = node.engineMode { facts.append(("engine", HumanText.printable(engineMode))) }
-        if let engine = node.engine {
-            let set = node.instructionSet.map { ", \($0)" } ?? ""
-            facts.append(("library", HumanText.printable(engine + set)))
-        }
-        if !node.languages.isEmpty {
-            facts.append(("languages", HumanText.printable(node.languages.joined(separator: " "))))
-        }
+        let reused = node.reused ?? 0 > 0 ? " (\(HumanText.count(node.reused)) reused)" : ""
+        add("name", node.name)
+        add("id", node.id)
+        add("address", node.address)
+        add("state", node.state.rawValue + (node.paused == true ? ", paused" : ""))
+        add("version", node.version.isEmpty ? dash : node.version)
+        add("starts", node.boot?.description ?? dash)
+        add("incarnation", node.incarnation?.description ?? dash)
+        add("last update", HumanText.duration(node.ageSeconds) + " ago")
+        add("zone", node.zone ?? dash)
+        add("work", "\(busy), \(rate) jobs/s\(pages)")
+        add(
+            "jobs",
+            "\(HumanText.count(node.pending)) pending, \(HumanText.count(node.running)) running, "
+                + "\(HumanText.count(node.done)) done\(reused), \(HumanText.count(node.failed)) failed")
+        add("images fetched", "\(HumanText.count(node.fetchedImages)), \(HumanText.bytes(node.fetchedBytes))")
+        add("queue ETA", HumanText.duration(node.secondsToDrain))
+        add("shards", "\(HumanText.count(node.shardsPrimary)) as primary, \(HumanText.count(node.shardsHeld)) held")
+        add("stolen", "\(HumanText.count(node.stolenIn)) in, \(HumanText.count(node.stolenOut)) out")
+        add("leases", "\(HumanText.count(node.leased)) given, \(HumanText.count(node.held)) taken")
+        add("outbox", HumanText.count(node.outbox))
+        add("suspicions refuted", HumanText.count(node.suspicionsRefuted))
+        if node.waitingSeconds != nil { add("waiting for images", waitingText(node)) }
+        add("stops within", node.drainDeadline.map { HumanText.duration($0) })
+        add("reason", node.drainReason)
+        add("cloud", node.cloudNotice)
+        if node.stealing == false { add("stealing", "off: finishing its own queue") }
+        add("ledger", node.ledgerProblem)
+        add("datagrams", node.datagramsBlocked.map { $0 ? "blocked: reachable over TCP but not UDP" : "arrive" })
+        add("dropped", droppedText(node))
+        add("refused connections", refusedText(node))
+        if node.malformedRequests ?? 0 > 0 { add("malformed requests", HumanText.count(node.malformedRequests)) }
+        add("process", node.pid?.description)
+        add("up", node.uptimeSeconds.map { HumanText.duration($0) })
+        add("memory", node.rssBytes.map { HumanText.bytes($0) })
+        add("sandbox", node.sandbox)
+        add("engine", node.engineMode)
+        add("library", node.engine.map { engine in node.instructionSet.map { "\(engine), \($0)" } ?? engine })
+        if !node.languages.isEmpty { add("languages", node.languages.joined(separator: " ")) }
         for reader in node.readers {
             let spent = reader.spent > 0 ? ", \(HumanText.amount(reader.spent)) dollars" : ""
-            let problem = reader.problem.map { "; unavailable: \(HumanText.printable($0))" } ?? ""
-            facts.append(
-                (
-                    "fallback engine \(HumanText.printable(reader.name))",
-                    "\(HumanText.count(reader.pages, "page")), \(HumanText.count(reader.running)) "
-                        + "running\(spent)\(problem)"
-                ))
+            let problem = reader.problem.map { "; unavailable: \($0)" } ?? ""
+            add(
+                "fallback engine \(reader.name)",
+                "\(HumanText.count(reader.pages, "page")), \(HumanText.count(reader.running)) running\(spent)\(problem)"
+            )
         }
-        if let dataDir = node.dataDir { facts.append(("data directory", HumanText.printable(dataDir))) }
-        var table = TextTable([.text(""), .text("")])
-        for (name, value) in facts { table.add([name, value]) }
+        add("data directory", node.dataDir)
         return Array(table.lines.dropFirst())
     }
 

@@ -46,11 +46,10 @@ package struct MemberTable {
         let ordered = isCut ? Self.withDeadRows(byUrgency(nodes), limit: limit) : byName(nodes)
         let shown = Array(ordered.prefix(limit))
         let table = table(of: shown, width: width)
-        guard let heading = table.first else { return [] }
         let rows = zip(shown, table.dropFirst()).map { node, line in
             usesColor ? StyledLine.styled(line, Self.style(node)) : line
         }
-        return [heading] + rows + (isCut ? [Self.summary(Array(ordered.dropFirst(limit)))] : [])
+        return [table[0]] + rows + (isCut ? [Self.summary(Array(ordered.dropFirst(limit)))] : [])
     }
 
     // MARK: Order
@@ -76,13 +75,11 @@ package struct MemberTable {
 
     /// Live members with a problem first, then the busiest; then the dead, and those that left.
     private func byUrgency(_ nodes: [NodeStatus]) -> [NodeStatus] {
-        nodes.sorted { left, right in
-            let (first, second) = (Self.urgency(left), Self.urgency(right))
-            if first != second { return first < second }
-            let loads: [(UInt64, UInt64)] = [left, right].map { ($0.pending ?? 0, $0.busy ?? 0) }
-            if loads[0] != loads[1] { return loads[0] > loads[1] }
-            return (left.name, left.id) < (right.name, right.id)
+        // The complements put the larger loads first.
+        func rank(_ node: NodeStatus) -> (Int, UInt64, UInt64, String, String) {
+            (Self.urgency(node), ~(node.pending ?? 0), ~(node.busy ?? 0), node.name, node.id)
         }
+        return nodes.sorted { rank($0) < rank($1) }
     }
 
     private static func departure(_ node: NodeStatus) -> Int {
@@ -216,15 +213,10 @@ package struct MemberTable {
 
     /// "and 23 more: 20 alive, 3 left; 46/60 busy, 1,200 pending".
     private static func summary(_ nodes: [NodeStatus]) -> String {
-        var states: [(state: NodeState, count: Int)] = []
-        for node in nodes {
-            if let position = states.firstIndex(where: { $0.state == node.state }) {
-                states[position].count += 1
-            } else {
-                states.append((node.state, 1))
-            }
-        }
-        let counts = states.map { "\($0.count) \($0.state.rawValue)" }.joined(separator: ", ")
+        let states: [NodeState] = nodes.map(\.state)
+        let distinct: [NodeState] = states.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+        let counts = distinct.map { state in "\(states.count { $0 == state }) \(state.rawValue)" }.joined(
+            separator: ", ")
         // What those that died or left last said is no work that is being done.
         let present = nodes.filter { departure($0) == 0 }
         let sum = { (value: (NodeStatus) -> UInt64?) in

@@ -186,16 +186,11 @@ extension StatusReport {
             .number("CANCELLED"), .number("TOTAL"), .number("FILES"), .number("PAGES"),
         ])
         for batch in batches {
-            table.add([
-                HumanText.printable(batch.label), HumanText.count(batch.pending),
-                HumanText.count(batch.running),
-                HumanText.count(batch.done),
-                HumanText.count(batch.failed),
-                HumanText.count(batch.cancelled),
-                HumanText.count(batch.total),
-                HumanText.count(batch.files),
-                HumanText.count(batch.pages),
-            ])
+            let counts: [UInt64?] = [
+                batch.pending, batch.running, batch.done, batch.failed, batch.cancelled, batch.total, batch.files,
+                batch.pages,
+            ]
+            table.add([HumanText.printable(batch.label)] + counts.map { HumanText.count($0) })
         }
         return table.lines
     }

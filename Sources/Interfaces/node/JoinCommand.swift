@@ -128,7 +128,7 @@ struct JoinCommand: AsyncParsableCommand {
 
     /// Starts a node in the background and says what it joined.
     private func joinDetached(_ node: NodeOptions) async throws {
-        let process = try await StartCommand.startDetached(node, says: false)
+        let process = try await StartCommand.startDetached(node)
         let deadline: ContinuousClock.Instant? = timeout.map { .now + $0.duration - Self.answerMargin }
         let log = StartCommand.logPath(of: node)
         do {

@@ -3,8 +3,6 @@
 import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
-import Dashboard
-import FoundationEssentials
 import Glibc
 import Logging
 import NodeRuntime
@@ -14,7 +12,6 @@ import OCRClient
 import Operations
 import Readers
 import Results
-import SystemPackage
 import SystemSupport
 import WorkerPool
 
@@ -59,7 +56,7 @@ struct StartCommand: AsyncParsableCommand {
         }
         try await Self.leavingNothingOnFailure(node) {
             if options.detach {
-                _ = try await Self.startDetached(node)
+                Self.sayReady(node, try await Self.startDetached(node))
             } else {
                 try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
                 // After a failure its command still reads the log, and removes the folder itself.
@@ -71,7 +68,7 @@ struct StartCommand: AsyncParsableCommand {
     /// The data directory whose installed readers it takes: those of the machine's own node, where it has none itself.
     static func readersDirectory(_ own: String, _ config: String?) throws -> String {
         if PaddleInstallation(dataDirectory: own).isInstalled { return own }
-        let usual = try ClientSettings.dataDirectory(flag: nil, config: config.map { Array($0.utf8) })
+        let usual = try ClientOptions.dataDirectory(flag: nil, config: config)
         return DataDirectories.absolute(String(decoding: usual, as: UTF8.self))
     }
 
@@ -198,18 +195,14 @@ struct StartCommand: AsyncParsableCommand {
     static func logPath(of options: NodeOptions) -> String { options.logFile ?? options.dataDirectory + "/node.log" }
 
     /// Starts this binary again in a session of its own and waits until it answers. Returns its process id.
-    ///
-    /// - Parameter says: whether it is said that the node is ready; one that joins is not before it has.
-    static func startDetached(_ options: NodeOptions, says: Bool = true) async throws -> SpawnedProcess {
+    static func startDetached(_ options: NodeOptions) async throws -> SpawnedProcess {
         // The node says it only in its log.
         if let warning = KeyFile.warning(about: options.keyFile, in: options.dataDirectory) {
             Output.show(.warning(warning))
         }
         let arguments = CommandLine.arguments.dropFirst().filter { $0 != "--detach" }
-        let process = try await OperationContext(configurationFile: nil).spawnNode(
+        return try await OperationContext(configurationFile: nil).spawnNode(
             Array(arguments), dataDirectory: options.dataDirectory, logPath: logPath(of: options))
-        if says { sayReady(options, process) }
-        return process
     }
 
     static func sayReady(_ options: NodeOptions, _ process: SpawnedProcess) {

@@ -5,7 +5,6 @@ import NodeSupport
 import Operations
 import Results
 import Submission
-import Synchronization
 
 /// `adapt` has flags only for what decides how lines are found.
 enum AdaptFlags: FlagScope {
@@ -104,13 +103,24 @@ struct AdaptCommand: AsyncParsableCommand {
             RecognitionRequest(language: language, options: profile.asked))
         (request.truth, request.reader, request.pageCount) = (truth, reader, pages)
         (request.workers, request.overwrites, request.batch) = (workers, overwrite, batch)
-        if !json { request.progress = StepDisplay().show }
+        if !json { request.progress = Self.stepDisplay() }
         if let draft {
             try FileMask.share(at: Array(draft.utf8))
             show(try await context.draft(request, in: draft), in: draft)
         } else if let name {
             FileMask.makePublic()
             try await train(request, as: name, context)
+        }
+    }
+
+    /// Shows the progress of steps: a bar in a terminal, and elsewhere a line for each quarter.
+    private static func stepDisplay() -> @Sendable (String, Int, Int) -> Void {
+        let lines = Throttle(interval: nil)
+        return { step, done, total in
+            let text: String = "\(step): \(done) of \(total)"
+            let quarter: Int = 4 * done / max(1, total)
+            lines.show(text, bar: Output.bar(UInt64(done), of: UInt64(total), text), about: "\(step) \(quarter)")
+            if done == total { Output.endProgress() }
         }
     }
 
@@ -137,24 +147,5 @@ struct AdaptCommand: AsyncParsableCommand {
         Output.endProgress()
         Output.result(json ? report.json.line + "\n" : report.text)
         if let problem = report.problem { throw problem }
-    }
-}
-
-/// Shows the progress of steps: a bar in a terminal, and elsewhere a line for each quarter.
-private final class StepDisplay: Sendable {
-    private let lastShown = Mutex<(step: String, quarter: Int)>(("", 0))
-
-    func show(_ step: String, done: Int, total: Int) {
-        let text: String = "\(step): \(done) of \(total)"
-        if Terminal.isInteractive(STDERR_FILENO) {
-            Output.draw(Output.bar(UInt64(done), of: UInt64(total), text))
-            if done == total { Output.endProgress() }
-            return
-        }
-        lastShown.withLock { last in
-            let current: (String, Int) = (step, 4 * done / max(1, total))
-            if current != last { Output.message(text) }
-            last = current
-        }
     }
 }

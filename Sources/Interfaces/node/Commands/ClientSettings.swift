@@ -4,11 +4,9 @@ import ArgumentParser
 import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
-import Glibc
 import OCRClient
 import Operations
 import Submission
-import Synchronization
 
 /// Options of every command that speaks to a node.
 struct ClientOptions: ParsableArguments {
@@ -40,21 +38,15 @@ struct ClientOptions: ParsableArguments {
                 "this command cannot use --server or NODE_SERVER", hint: "run it on the node's machine, with --data-dir"
             )
         }
-        return try ClientSettings.dataDirectory(
-            flag: dataDir.map { RawArguments.process.bytes(of: $0) },
-            config: config.map { RawArguments.process.bytes(of: $0) })
+        return try Self.dataDirectory(flag: dataDir.map { RawArguments.process.bytes(of: $0) }, config: config)
     }
-}
 
-/// Finds the data directory: a flag beats the environment, which beats the configuration file (docs/reference/cli.md).
-enum ClientSettings {
     /// The data directory that a command means.
-    static func dataDirectory(flag: [UInt8]?, config: [UInt8]?) throws -> [UInt8] {
+    /// A flag beats the environment, which beats the configuration file (docs/reference/cli.md).
+    static func dataDirectory(flag: [UInt8]?, config: String?) throws -> [UInt8] {
         try DataDirectories.locate(flag: flag, variable: RawEnvironment.value("NODE_DATA_DIR")) {
-            let file = (config ?? RawEnvironment.value("NODE_CONFIG").flatMap { $0.isEmpty ? nil : $0 })
-                .map { String(decoding: $0, as: UTF8.self) }
-            return try NodeConfiguration.load(path: NodeConfiguration.locate(flag: file, environment: [:]))
-                .dataDirectory
+            let path = NodeConfiguration.locate(flag: config, environment: ProcessInfo.processInfo.environment)
+            return try NodeConfiguration.load(path: path).dataDirectory
         }
     }
 }

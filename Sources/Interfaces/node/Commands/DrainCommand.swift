@@ -1,8 +1,6 @@
 import ArgumentParser
 import ClusterModel
-import Glibc
 import OCRClient
-import Reports
 import Results
 
 /// `node drain`.
@@ -102,7 +100,7 @@ struct DrainCall: Sendable {
         let last = try await client.withNode { admin in
             // A log gets each new phase, and otherwise a line now and then.
             let lines = Throttle(interval: .seconds(5))
-            return try await admin.within(timeout).drain(drain) { show($0, isNew: lines.isDue($0.phase)) }
+            return try await admin.within(timeout).drain(drain) { show($0, lines) }
         }
         Output.endProgress()
         guard let last else { throw OperationError("the node did not report on its drain") }
@@ -118,7 +116,7 @@ struct DrainCall: Sendable {
             "the node exited before its drain was verified", hint: "do not terminate it yet", kind: .incomplete)
     }
 
-    private func show(_ progress: DrainUpdate, isNew: Bool) {
+    private func show(_ progress: DrainUpdate, _ lines: Throttle) {
         if isJSON {
             Output.resultLine(progress.json.line)
             return
@@ -128,10 +126,6 @@ struct DrainCall: Sendable {
         }
         guard !progress.finished else { return }
         guard !drain.isGroup else { return Output.message(HumanText.printable(progress.message)) }
-        if Terminal.isInteractive(STDERR_FILENO) {
-            Output.draw(progress.text)
-        } else if isNew {
-            Output.message(progress.text)
-        }
+        lines.show(progress.text, about: progress.phase)
     }
 }

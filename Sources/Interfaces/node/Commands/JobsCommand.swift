@@ -1,9 +1,6 @@
 import ArgumentParser
-import ClusterModel
 import OCRClient
-import Operations
 import Reports
-import Results
 
 /// `node jobs`.
 struct JobsCommand: AsyncParsableCommand {
@@ -50,21 +47,5 @@ struct JobsCommand: AsyncParsableCommand {
             batch: batch, state: damaged ? .damaged : outcome.flatMap(JobQuery.State.init), below: threshold.value,
             limit: limit.map { Int(clamping: $0) })
         try await client.withNode { try await $0.format(query, as: json ? .json : .text) { Output.result($0) } }
-    }
-}
-
-/// A job as the commands write it that show one.
-enum JobText {
-    static func members(_ line: JobLine) -> [(String, JSONValue)] {
-        let members: [(String, JSONValue)] = [
-            ("job", .text(line.job)), ("source", .text(line.source.text)), ("batch", .text(line.batch)),
-            ("page", JSONValue(line.firstPage)),
-            ("last_page", JSONValue(line.lastPage)), ("outcome", .text(line.part.outcome.name)),
-            ("running", .bool(line.running)), ("language", .text(line.part.language)),
-            ("priority", .integer(Int64(line.priority))), ("attempts", .unsigned(UInt64(line.attempts))),
-            ("epoch", .unsigned(UInt64(line.part.epoch))), ("reason", JSONValue(line.failure?.text)),
-            ("damage", JSONValue(line.damage)),
-        ]
-        return members + (line.review?.members ?? [])
     }
 }

@@ -3,7 +3,6 @@
 import ClusterModel
 import Glibc
 import OCRClient
-import Operations
 import Reports
 import Results
 import Synchronization
@@ -55,13 +54,13 @@ extension OperationError {
 
 /// Selects the reports of progress that are worth a line in a log.
 final class Throttle: Sendable {
-    private let interval: Duration
+    private let interval: Duration?
     private let next: Mutex<(subject: String, due: ContinuousClock.Instant)>
 
     /// - Parameters:
-    ///   - interval: between two lines.
+    ///   - interval: between two lines; nil for one line about each subject.
     ///   - delay: before the first.
-    init(interval: Duration, delay: Duration = .zero) {
+    init(interval: Duration?, delay: Duration = .zero) {
         self.interval = interval
         next = Mutex(("", .now + delay))
     }
@@ -69,10 +68,16 @@ final class Throttle: Sendable {
     /// Whether to show a report now, which is then recorded as the latest. One about a new subject is always due.
     func isDue(_ subject: String = "") -> Bool {
         next.withLock { next in
-            guard subject != next.subject || .now >= next.due else { return false }
-            next = (subject, .now + interval)
+            guard subject != next.subject || interval != nil && .now >= next.due else { return false }
+            next = (subject, .now + (interval ?? .zero))
             return true
         }
+    }
+
+    /// Draws a report in a terminal, as `bar` if there is one. Elsewhere it prints the report if that is due.
+    func show(_ text: String, bar: @autoclosure () -> String? = nil, about subject: String = "") {
+        if Terminal.isInteractive(STDERR_FILENO) { return Output.draw(bar() ?? text) }
+        if isDue(subject) { Output.message(text) }
     }
 }
 

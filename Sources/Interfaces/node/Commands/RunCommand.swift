@@ -6,7 +6,6 @@ import OCRClient
 import Operations
 import Reports
 import Results
-import Submission
 import SystemSupport
 
 /// `node run`.
@@ -186,15 +185,11 @@ struct RunCommand: AsyncParsableCommand {
     private func warnOfUnusedOptions(_ destination: RunRequest.Destination, _ kinds: [TreeKind]) {
         let isFolder: Bool = if case .folder = destination { true } else { false }
         for text in recognition.request.warnings(forOutputs: kinds.map(\.output)) { Output.show(.warning(text)) }
-        let rules: [(isUnused: Bool, flag: String, need: String)] = [
-            (
-                documents.stripExtension && !isFolder && !OutputName(output.name).isArchive, "--strip-extension",
-                "an output folder"
-            ),
-            (overwrite && destination == .stream, "--overwrite", "an output path"),
-        ]
-        for rule in rules where rule.isUnused {
-            Output.show(.warning("\(rule.flag) has no effect without \(rule.need)"))
+        if documents.stripExtension, !isFolder, !OutputName(output.name).isArchive {
+            Output.show(.warning("--strip-extension has no effect without an output folder"))
+        }
+        if overwrite, destination == .stream {
+            Output.show(.warning("--overwrite has no effect without an output path"))
         }
     }
 

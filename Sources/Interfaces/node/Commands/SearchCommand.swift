@@ -77,9 +77,7 @@ struct SearchCommand: AsyncParsableCommand {
         let lines = Throttle(interval: .seconds(10))
         /// Says why no answer comes yet: drawn on a terminal, else a line now and then.
         @Sendable func progress(missing: UInt64) {
-            let text = "waiting for the search index to catch up on about \(HumanText.count(missing, "result"))"
-            if Terminal.isInteractive(STDERR_FILENO) { return Output.draw(text) }
-            if lines.isDue() { Output.message(text) }
+            lines.show("waiting for the search index to catch up on about \(HumanText.count(missing, "result"))")
         }
         let context: OperationContext = client.context()
         var listed: [String]? = name ? [] : nil

@@ -158,7 +158,20 @@ struct ShowCommand: AsyncParsableCommand {
 
     private func document(_ detail: JobDetail, _ record: ExportRecord, isSuperseded: Bool) -> JSONValue {
         let result: JobResult? = record.result
-        var members = JobText.members(detail.line)
+        let line: JobLine = detail.line
+        var members: [(String, JSONValue)] = [
+            ("job", .text(line.job)), ("source", .text(line.source.text)), ("batch", .text(line.batch)),
+            ("page", JSONValue(line.firstPage)),
+            ("last_page", JSONValue(line.lastPage)), ("outcome", .text(line.part.outcome.name)),
+            ("running", .bool(line.running)), ("language", .text(line.part.language)),
+            ("priority", .integer(Int64(line.priority))), ("attempts", .unsigned(UInt64(line.attempts))),
+            ("epoch", .unsigned(UInt64(line.part.epoch))), ("reason", JSONValue(line.failure?.text)),
+            ("damage", JSONValue(line.damage)),
+        ]
+        let outputs: [JSONValue] = (result?.outputs ?? []).map {
+            .object([("output", .text($0.kind.rawValue)), ("byte_count", JSONValue($0.bytes.count))])
+        }
+        members += line.review?.members ?? []
         members += [
             ("superseded", .bool(isSuperseded)), ("shard", JSONValue(detail.shard)),
             ("copies", .array(detail.copies.map { .text($0) })),
@@ -170,16 +183,7 @@ struct ShowCommand: AsyncParsableCommand {
             ("failed_attempt", JSONValue(detail.failedAttempt)),
             ("last_failure", JSONValue(detail.lastFailure?.text)),
             ("retry_seconds", JSONValue(detail.retrySeconds)),
-            (
-                "outputs",
-                .array(
-                    (result?.outputs ?? []).map { output in
-                        .object([
-                            ("output", .text(output.kind.rawValue)),
-                            ("byte_count", .integer(Int64(output.bytes.count))),
-                        ])
-                    })
-            ),
+            ("outputs", .array(outputs)),
         ]
         let own = Set(members.map(\.0))
         members += record.columns.filter { !own.contains($0.0) && (text || $0.0 != "text") }

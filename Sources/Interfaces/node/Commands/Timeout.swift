@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterConfiguration
+import ClusterModel
 
 /// A duration of a command line.
 struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
@@ -32,8 +33,5 @@ struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
     /// How help shows a default: as it would be typed.
     var defaultValueDescription: String { Quantity.text(duration) }
 
-    var milliseconds: Int64 {
-        let (seconds, attoseconds) = duration.components
-        return seconds * 1_000 + attoseconds / 1_000_000_000_000_000
-    }
+    var milliseconds: Int64 { duration.nanoseconds / 1_000_000 }
 }
