@@ -110,7 +110,7 @@ import Wire
         #expect(try Self.decoded(answer) == expected)
         guard case .reused(let stored) = answer else { return }
         #expect(stored.digest == ResultCodec.digest(of: Self.result(7)))
-        #expect(deduplicator.metrics.reused == 1)
+        #expect(deduplicator.reusedCount == 1)
         // A copy of a copy names the job that was recognised.
         deduplicator.ended(Self.assignment(3), .recognised(stored))
         #expect(try Self.decoded(Self.take(4, 7, deduplicator))?.reused == Self.key(1))
@@ -126,7 +126,7 @@ import Wire
         #expect(deduplicator.answer(again) == .recognise)
         // Nor is a job given its own result.
         #expect(Self.take(1, 7, deduplicator) == .recognise)
-        #expect(deduplicator.metrics.reused == 0)
+        #expect(deduplicator.reusedCount == 0)
     }
 
     @Test func `a result that is only in the ledger is found, one that is damaged or of something else is not`() throws
@@ -168,8 +168,10 @@ import Wire
         let deduplicator = World().deduplicator()
         #expect(Self.take(1, 7, deduplicator) == .recognise)
         // A second question for the same job, whose worker had ended, does not wait for itself.
-        #expect(deduplicator.answer(Self.assignment(1)) == .recognise)
-        #expect(deduplicator.metrics.followed == 0)
+        let again = Later { deduplicator.answer(Self.assignment(1)) }
+        settle { again.isThere || deduplicator.followerCount > 0 }
+        #expect(deduplicator.followerCount == 0)
+        #expect(again.get() == .recognise)
         let followers = (2...3).map { number in Later { Self.take(number, 7, deduplicator) } }
         settle { deduplicator.followerCount == 2 }
         deduplicator.ended(Self.assignment(1), .failed(Failure(.workerCrashed, "x")))
@@ -222,7 +224,8 @@ import Wire
         // A job that is nowhere.
         world.state.withLock { $0.answer = Self.key(51) }
         #expect(Self.take(4, 10, deduplicator) == .recognise)
-        #expect(deduplicator.metrics.asked == 4 && deduplicator.metrics.found == 3 && deduplicator.metrics.refused == 1)
+        #expect(world.state.withLock { $0.questions.count } == 4)
+        #expect(world.state.withLock { $0.refused } == [Self.key(50)])
     }
 
     @Test func `a node answers what it was told`() {

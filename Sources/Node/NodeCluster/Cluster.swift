@@ -142,8 +142,8 @@ package final class Cluster: Sendable {
         calls.carryOut(effect) { [loop] in loop.post($0) }
     }
 
-    private func note(_ event: MembershipEvent, _ names: MemberNames) {
-        MembershipLog.note(event, names, to: logger)
+    private func note(_ event: MembershipEvent, _ core: Membership) {
+        MembershipLog.note(event, core, to: logger)
         address.note(event)
         joinState.note(event)
         guard case .joined(let endpoint, _) = event else { return }

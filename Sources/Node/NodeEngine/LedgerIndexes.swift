@@ -30,7 +30,7 @@ package struct LedgerIndexes: Sendable {
         indexesResults: Bool, mayWork: @escaping @Sendable () -> Bool, _ logger: Logger
     ) -> [any Service] {
         let rater = SearchIndexer(
-            of: "confidence", update: { limit throws(LedgerError) in try confidence.update(limit: limit) },
+            name: "confidence", update: { limit throws(LedgerError) in try confidence.update(limit: limit) },
             mayWork: mayWork, warn: { logger.warning("\($0)") })
         let indexer = SearchIndexer(
             update: { limit throws(LedgerError) in try search.update(limit: limit) },

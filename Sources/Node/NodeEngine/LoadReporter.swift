@@ -19,27 +19,20 @@ package final class LoadReporter: Service {
         var isStopped = false
     }
 
-    /// Between two calls of `onTick` while no slot works.
+    /// Between two calls of `tick` while no slot works.
     private static let idleInterval: Duration = .seconds(10)
 
-    private let loop: StepLoop
-    private let departure: Departure
+    private let engine: NodeEngine
     private let gossip: GossipLoop
     private let costs: CostTracker
-    private let onTick: @Sendable () -> Void
+    private let heap = HeapTrimmer()
     private let queue = DispatchQueue(label: "load")
     private let state = Mutex(State())
 
-    /// - Parameter onTick: called on a queue where it may block: each time while slots work, and otherwise seldom.
-    package init(
-        loop: StepLoop, departure: Departure, gossip: GossipLoop, costs: CostTracker,
-        onTick: @escaping @Sendable () -> Void = {}
-    ) {
-        self.loop = loop
-        self.departure = departure
+    package init(_ engine: NodeEngine, gossip: GossipLoop, costs: CostTracker) {
+        self.engine = engine
         self.gossip = gossip
         self.costs = costs
-        self.onTick = onTick
     }
 
     package func run() async {
@@ -49,10 +42,10 @@ package final class LoadReporter: Service {
     }
 
     private func report() {
-        guard !state.withLock({ $0.isStopped }), let snapshot = loop.snapshot else { return }
+        guard !state.withLock({ $0.isStopped }), let snapshot = engine.loop.snapshot else { return }
         var metrics = LoadMetrics(
             of: snapshot, busy: snapshot.busySlots, isDraining: snapshot.drain != nil,
-            deadlineSeconds: departure.remainingSeconds)
+            deadlineSeconds: engine.departure.remainingSeconds)
         let cost = costs.own(at: .now)
         (metrics.costPerHour, metrics.costSoFar) = (cost.perHour, cost.spent)
         gossip.postFromPeriodicTask(.load(metrics))
@@ -63,10 +56,14 @@ package final class LoadReporter: Service {
             (state.lastTick, state.isTicking) = (now, true)
             return true
         }
-        guard isDue else { return }
-        queue.async { [self] in
-            onTick()
-            state.withLock { $0.isTicking = false }
-        }
+        if isDue { queue.async { self.tick() } }
+    }
+
+    /// Called on a queue where it may block: each time while slots work, and otherwise seldom.
+    private func tick() {
+        costs.keep(isLast: false, engine.logger)
+        if let times = engine.slotTimes { engine.waiting.note(times, at: engine.loop.now) }
+        heap.trimIfDue(at: engine.loop.now)
+        state.withLock { $0.isTicking = false }
     }
 }

@@ -9,7 +9,7 @@ import SystemSupport
 ///
 /// It reads the ledger as everybody does and never holds up its writer. A search completes the index by itself and waits for
 /// at most one step: so the thread has the priority of those that it may keep waiting, not a lower one.
-final class SearchIndexer: Service {
+struct SearchIndexer: Service {
     /// Results of one step: some 20 ms.
     private static let stepCount = 100
     /// The pause between polls of an index that is up to date. A commit costs as much as indexing many results.
@@ -17,27 +17,15 @@ final class SearchIndexer: Service {
     /// The pause after an error, such as a full disk.
     private static let retryPause = Duration.seconds(60)
 
-    private let name: String
+    /// Of the index, in messages.
+    var name: String = "search"
+    /// Takes up to so many results into the index; returns how many.
+    let update: @Sendable (Int) throws(LedgerError) -> Int
+    /// Asked before each step; false while the node has better things to do with its disk.
+    let mayWork: @Sendable () -> Bool
+    /// Takes why results are not in the index, once until it works again.
+    let warn: @Sendable (String) -> Void
     private let shutdown = Latch<Void>()
-    private let update: @Sendable (Int) throws(LedgerError) -> Int
-    private let mayWork: @Sendable () -> Bool
-    private let warn: @Sendable (String) -> Void
-
-    /// - Parameters:
-    ///   - name: of the index, in messages.
-    ///   - update: takes up to so many results into the index; returns how many.
-    ///   - mayWork: asked before each step; false while the node has better things to do with its disk.
-    ///   - warn: takes why results are not in the index, once until it works again.
-    init(
-        of name: String = "search", update: @escaping @Sendable (Int) throws(LedgerError) -> Int,
-        mayWork: @escaping @Sendable () -> Bool,
-        warn: @escaping @Sendable (String) -> Void
-    ) {
-        self.name = name
-        self.update = update
-        self.mayWork = mayWork
-        self.warn = warn
-    }
 
     /// Returns when the group has stopped it and the last step has ended.
     func run() async {

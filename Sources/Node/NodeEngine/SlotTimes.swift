@@ -26,29 +26,16 @@ extension NodeEngine {
 
 /// The part of the last minute.
 package final class WaitingMeter: Sendable {
-    private let samples = Mutex<[(instant: Instant, times: SlotTimes)]>([])
-
-    private static let span = Duration.seconds(60)
-    private static let resolution = Duration.seconds(1)
+    private let window = Mutex(MinuteWindow<SlotTimes>())
 
     /// Takes the times as they are now. Rising instants; more often than once a second does no harm.
-    package func note(_ times: SlotTimes, at now: Instant) {
-        samples.withLock { samples in
-            // The first stays: what follows is measured from it.
-            if samples.count > 1, now - samples[samples.count - 2].instant < Self.resolution { samples.removeLast() }
-            samples.append((now, times))
-            while samples.count > 2, now - samples[1].instant >= Self.span { samples.removeFirst() }
-        }
-    }
+    package func note(_ times: SlotTimes, at now: Instant) { window.withLock { $0.note(times, at: now) } }
 
     /// Waiting in proportion to having a job, 0...1, over the last minute; nil while no slot had one.
     package var share: Double? {
-        samples.withLock { samples in
-            guard let first = samples.first?.times, let last = samples.last?.times,
-                last.busyNanoseconds > first.busyNanoseconds
-            else { return nil }
-            let waited = max(0, last.waitingNanoseconds - first.waitingNanoseconds)
-            return min(1, Double(waited) / Double(last.busyNanoseconds - first.busyNanoseconds))
-        }
+        guard let (_, first, last) = window.withLock({ $0.ends }), last.busyNanoseconds > first.busyNanoseconds
+        else { return nil }
+        let waited = max(0, last.waitingNanoseconds - first.waitingNanoseconds)
+        return min(1, Double(waited) / Double(last.busyNanoseconds - first.busyNanoseconds))
     }
 }

@@ -55,13 +55,7 @@ extension StepLoop {
         var effects: [CoordinatorEffect] = []
         try ledger.begin()
         try core.restore(from: ledger)
-        if let members = latestMembers {
-            try core.handle(.members(members), at: now, ledger: ledger, into: &effects)
-        }
-        if !isStealing { try core.handle(.setStealing(false), at: now, ledger: ledger, into: &effects) }
-        if let drain = latestDrain {
-            try core.handle(.drain(drain), at: now, ledger: ledger, into: &effects)
-        }
+        for input in rememberedInputs { try core.handle(input, at: now, ledger: ledger, into: &effects) }
         if commits { try ledger.commit() } else { ledger.rollback() }
         if commits { sendMessages(of: effects) }
         return core

@@ -40,19 +40,22 @@ package final class StepLoop: Sendable {
         }
     }
 
+    /// What the core will say to a request. It comes after the commit.
+    package typealias Reply = Latch<Result<CoordinatorReply, LedgerError>>
+
     private struct Shared {
         var snapshot: CoordinatorSnapshot?
-        var rate = RateMeter()
+        /// The number of jobs that have ended.
+        var ended = MinuteWindow<Int>()
         var replies: [RequestID: Reply] = [:]
         var nextRequest: UInt64 = 1
-        var failure: LedgerError?
+        /// What requests are told once the loop has ended.
+        var end: LedgerError?
         /// Why the ledger cannot be written now; the loop goes on reading.
         var failing: LedgerError?
         var latestMembers: [ClusterMember]?
         var isStealing = true
         var drain: (mode: DrainDirective.Mode, deadline: Instant)?
-        var finished = false
-        var finishWaiters: [CheckedContinuation<Void, Never>] = []
     }
 
     let inbox = Inbox()
@@ -60,6 +63,7 @@ package final class StepLoop: Sendable {
     let commits = Tally()
     package let waiters = SnapshotWaiters()
     private let shared = Mutex(Shared())
+    private let finished = Latch<Void>()
     /// Raised when a step starts and when it ends, so it is odd during a step.
     private let stepEdges = Atomic<UInt64>(0)
     private let send: @Sendable (NodeID, [CoordinationMessage]) -> Void
@@ -96,23 +100,22 @@ package final class StepLoop: Sendable {
     package func start(
         _ open: @escaping @Sendable () throws(LedgerError) -> Parts
     ) async throws(LedgerError) {
-        let outcome: Result<Void, LedgerError> = await withCheckedContinuation { continuation in
-            OSThread.start("ledger") { [self] in
-                do throws(LedgerError) {
-                    let parts = try open()
-                    var coordinator = parts.coordinator
-                    try parts.ledger.begin()
-                    try coordinator.restore(from: parts.ledger)
-                    try parts.ledger.commit()
-                    shared.withLock { $0.snapshot = coordinator.snapshot }
-                    continuation.resume(returning: .success(()))
-                    run(&coordinator, parts)
-                } catch {
-                    continuation.resume(returning: .failure(error))
-                }
+        let started = Latch<Result<Void, LedgerError>>()
+        OSThread.start("ledger") { [self] in
+            do throws(LedgerError) {
+                let parts = try open()
+                var coordinator = parts.coordinator
+                try parts.ledger.begin()
+                try coordinator.restore(from: parts.ledger)
+                try parts.ledger.commit()
+                shared.withLock { $0.snapshot = coordinator.snapshot }
+                started.set(.success(()))
+                run(&coordinator, parts)
+            } catch {
+                started.set(.failure(error))
             }
         }
-        try outcome.get()
+        try await started.wait().get()
     }
 
     /// Puts an input in without waiting. Ignored after the loop has ended.
@@ -127,80 +130,40 @@ package final class StepLoop: Sendable {
 
     /// Puts a request in and waits for its reply, which comes after the commit.
     package func ask(_ make: @Sendable (RequestID) -> CoordinatorInput) async throws -> CoordinatorReply {
-        try await enqueue(make).value()
+        try await enqueue(make).wait().get()
     }
 
     /// Queues a request for the core and returns at once. The requests of one task are handled in the order of its
     /// calls.
     package func enqueue(_ make: (RequestID) -> CoordinatorInput) -> Reply {
         let reply = Reply()
-        let (request, failure) = shared.withLock { shared -> (RequestID, LedgerError?) in
+        let request: RequestID? = shared.withLock { shared in
+            if let refusal = shared.end ?? shared.failing {
+                reply.set(.failure(refusal))
+                return nil
+            }
             defer { shared.nextRequest += 1 }
-            let request = RequestID(shared.nextRequest)
-            if shared.finished { return (request, shared.failure ?? LedgerError(.other, "the node is stopping")) }
-            if let failing = shared.failing { return (request, failing) }
-            shared.replies[request] = reply
-            return (request, nil)
+            shared.replies[RequestID(shared.nextRequest)] = reply
+            return RequestID(shared.nextRequest)
         }
-        if let failure {
-            reply.resume(throwing: failure)
-        } else {
-            inbox.put(make(request))
-        }
+        if let request { inbox.put(make(request)) }
         return reply
-    }
-
-    /// What the core will say to a request. For one who waits.
-    package final class Reply: Sendable {
-        private struct State {
-            var outcome: Result<CoordinatorReply, any Error>?
-            var waiter: CheckedContinuation<CoordinatorReply, any Error>?
-        }
-
-        private let state = Mutex(State())
-
-        fileprivate init() {}
-
-        /// Waits for it: it comes after the commit.
-        package func value() async throws -> CoordinatorReply {
-            try await withCheckedThrowingContinuation { continuation in
-                let outcome = state.withLock { state in
-                    if state.outcome == nil { state.waiter = continuation }
-                    return state.outcome
-                }
-                if let outcome { continuation.resume(with: outcome) }
-            }
-        }
-
-        package func resume(returning reply: CoordinatorReply) { settle(.success(reply)) }
-        package func resume(throwing error: any Error) { settle(.failure(error)) }
-
-        private func settle(_ outcome: Result<CoordinatorReply, any Error>) {
-            let waiter = state.withLock { state in
-                defer { state.waiter = nil }
-                if state.outcome == nil { state.outcome = outcome }
-                return state.waiter
-            }
-            waiter?.resume(with: outcome)
-        }
     }
 
     /// The core at the end of its latest step.
     package var snapshot: CoordinatorSnapshot? { shared.withLock { $0.snapshot } }
 
     /// Jobs that ended per second, over the last minute or since the start; nil before anything ended.
-    package var jobsPerSecond: Double? { shared.withLock { $0.rate.perSecond(at: now) } }
+    package var jobsPerSecond: Double? {
+        guard let (start, first, last) = shared.withLock({ $0.ended.ends }), last > first else { return nil }
+        let seconds = (now - start).inSeconds
+        return seconds > 0 ? Double(last - first) / seconds : nil
+    }
 
     /// Takes no more inputs, finishes those it has, closes the ledger and ends the thread.
     package func stop() async {
         inbox.close()
-        await withCheckedContinuation { continuation in
-            let isFinished = shared.withLock { shared in
-                if !shared.finished { shared.finishWaiters.append(continuation) }
-                return shared.finished
-            }
-            if isFinished { continuation.resume() }
-        }
+        await finished.wait()
     }
 
     package var now: Instant {
@@ -209,19 +172,18 @@ package final class StepLoop: Sendable {
 
     private func run(_ coordinator: inout Coordinator, _ parts: Parts) {
         do throws(LedgerError) {
-            var isOpen = true
             var recovery = LedgerRecovery()
-            while isOpen {
+            while true {
                 do throws(LedgerError) {
                     try serve(&coordinator, parts)
-                    isOpen = false
+                    break
                 } catch {
                     guard Self.isEndurable(error) else { throw error }
-                    isOpen = try endure(error, &recovery, &coordinator, parts)
+                    guard try endure(error, &recovery, &coordinator, parts) else { break }
                 }
             }
             try parts.close()
-            finish(with: nil)
+            finish(with: LedgerError(.other, "the node is stopping"))
         } catch {
             parts.ledger.rollback()
             inbox.close()
@@ -308,10 +270,12 @@ package final class StepLoop: Sendable {
         }
     }
 
-    var latestMembers: [ClusterMember]? { shared.withLock { $0.latestMembers } }
-
-    /// Whether the node was last told to ask others for work.
-    package var isStealing: Bool { shared.withLock { $0.isStealing } }
+    /// What a restarted core must be told again: the members, that it takes no work from others, and the drain.
+    var rememberedInputs: [CoordinatorInput] {
+        let (members, isStealing) = shared.withLock { ($0.latestMembers, $0.isStealing) }
+        return [members.map { .members($0) }, isStealing ? nil : .setStealing(false), latestDrain.map { .drain($0) }]
+            .compactMap(\.self)
+    }
 
     /// Why the ledger cannot be written now; nil while it can.
     package var failing: LedgerError? { shared.withLock { $0.failing } }
@@ -320,7 +284,7 @@ package final class StepLoop: Sendable {
         let now = now
         shared.withLock { shared in
             shared.snapshot = snapshot
-            shared.rate.note(snapshot.counters.done + snapshot.counters.failed, at: now)
+            shared.ended.note(snapshot.counters.done + snapshot.counters.failed, at: now)
         }
         onStep(snapshot)
         waiters.publish(snapshot)
@@ -334,7 +298,7 @@ package final class StepLoop: Sendable {
             defer { if error != nil { shared.replies = [:] } }
             return (error == nil ? [] : Array(shared.replies.values), isNew)
         }
-        if let error { for reply in replies { reply.resume(throwing: error) } }
+        if let error { for reply in replies { reply.set(.failure(error)) } }
         if isNew { onFailing(error) }
     }
 
@@ -355,7 +319,7 @@ package final class StepLoop: Sendable {
             return false
         }
         let (reply, error) = shared.withLock { ($0.replies.removeValue(forKey: request), $0.failing) }
-        reply?.resume(throwing: error ?? LedgerError(.other, "the ledger cannot be written"))
+        reply?.set(.failure(error ?? LedgerError(.other, "the ledger cannot be written")))
         return true
     }
 
@@ -366,50 +330,38 @@ package final class StepLoop: Sendable {
         case .abandon(let assignment): executor.abandon(assignment)
         case .recall(let slot): executor.recall(from: slot)
         case .reply(let request, let reply):
-            shared.withLock { $0.replies.removeValue(forKey: request) }?.resume(returning: reply)
+            shared.withLock { $0.replies.removeValue(forKey: request) }?.set(.success(reply))
         case .event(let event): onEvent(event)
         case .interrupt(let slot): executor.interrupt(slot)
         case .send: break
         }
     }
 
-    private func finish(with failure: LedgerError?) {
-        let (replies, waiters) = shared.withLock { shared in
-            shared.finished = true
-            shared.failure = failure
-            defer {
-                shared.replies = [:]
-                shared.finishWaiters = []
-            }
-            return (Array(shared.replies.values), shared.finishWaiters)
+    private func finish(with refusal: LedgerError) {
+        let replies: [RequestID: Reply] = shared.withLock { shared in
+            shared.end = refusal
+            return exchange(&shared.replies, with: [:])
         }
-        for reply in replies {
-            reply.resume(throwing: failure ?? LedgerError(.other, "the node is stopping"))
-        }
-        for waiter in waiters { waiter.resume() }
+        for reply in replies.values { reply.set(.failure(refusal)) }
+        finished.set(())
     }
 }
 
-/// Counts of the last minute, one sample a second at most.
-struct RateMeter: Sendable {
-    private var samples: [(instant: Instant, total: Int)] = []
-    private static let span = Duration.seconds(60)
-    private static let resolution = Duration.seconds(1)
+/// Running totals of the last minute, one sample a second at most.
+struct MinuteWindow<Total: Sendable>: Sendable {
+    private var samples: [(instant: Instant, total: Total)] = []
+    private let span = Duration.seconds(60)
+    private let resolution = Duration.seconds(1)
 
-    mutating func note(_ total: Int, at now: Instant) {
-        if samples.isEmpty {
-            samples.append((now, total))
-        } else if samples.count == 1 || now - samples[samples.count - 2].instant >= Self.resolution {
-            samples.append((now, total))
-        } else {
-            samples[samples.count - 1] = (now, total)
-        }
-        while samples.count > 2, now - samples[1].instant > Self.span { samples.removeFirst() }
+    /// The oldest total with its time, and the latest; nil before the first.
+    var ends: (start: Instant, first: Total, last: Total)? {
+        samples.last.map { (samples[0].instant, samples[0].total, $0.total) }
     }
 
-    func perSecond(at now: Instant) -> Double? {
-        guard let first = samples.first, let last = samples.last, last.total > first.total else { return nil }
-        let seconds = (now - first.instant).inSeconds
-        return seconds > 0 ? Double(last.total - first.total) / seconds : nil
+    mutating func note(_ total: Total, at now: Instant) {
+        // The first stays: what follows is measured from it.
+        if samples.count > 1, now - samples[samples.count - 2].instant < resolution { samples.removeLast() }
+        samples.append((now, total))
+        while samples.count > 2, now - samples[1].instant >= span { samples.removeFirst() }
     }
 }

@@ -111,7 +111,7 @@ package struct Node: Sendable {
                 watchdog.expect(within: max(departure.finishingTime, flushTime))
             }
             await parts.cluster.leave(comesBack: departure.mode == .restart || ending.startsAgain)
-            let verdict = await ExitVerdict(parts.drainControl, parts.service.own)
+            let verdict = await ExitVerdict(parts.drainControl)
             // In this order: the next socket of that name belongs to whoever has the lock then.
             unlink(socketPath)
             parts.engine.directory.unlock()

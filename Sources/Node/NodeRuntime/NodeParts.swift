@@ -63,12 +63,6 @@ struct NodeParts: Sendable {
     /// the end: what stands above the ledger reads it after it was closed for writing, what stands below gives the workers work.
     func services(_ options: NodeOptions, _ logger: Logger) -> [any Service] {
         let (loop, own) = (engine.loop, service.own)
-        let heap = HeapTrimmer()
-        let load = LoadReporter(loop: loop, departure: ending.departure, gossip: cluster.loop, costs: own.costs) {
-            own.costs.keep(isLast: false, logger)
-            if let times = engine.slotTimes { engine.waiting.note(times, at: loop.now) }
-            heap.trimIfDue(at: loop.now)
-        }
         let indexers = own.indexes.services(
             indexesResults: options.indexesResults,
             mayWork: { loop.failing == nil && !ending.departure.isUnderWay }, logger)
@@ -78,7 +72,7 @@ struct NodeParts: Sendable {
             ShutdownStep { await site?.closePort() },
             engine.sources.sweeper(logger: logger),
             ShutdownStep { await BlockingQueue("costs").run { own.costs.keep(isLast: true, logger) } },
-            load,
+            LoadReporter(engine, gossip: cluster.loop, costs: own.costs),
             // Flushes once more after the ledger is closed, for what other nodes have sent meanwhile.
             ClosureService { await own.sinks.run(pdfWriter) },
             ShutdownStep { await engine.stop { await own.sinks.flush() } },
@@ -86,7 +80,7 @@ struct NodeParts: Sendable {
             ClosureService { await service.sinks.keeper.run(service.sinks) },
             ClosureService { await service.sinks.models.run() },
             ClosureService { await own.watches.run(service.admissions) },
-            own.notices,
+            ClosureService { await own.notices.run(drainControl) },
             ClosureService { await drainControl.idle.run(service) },
         ]
     }

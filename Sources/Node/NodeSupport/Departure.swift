@@ -104,7 +104,8 @@ package final class Departure: Sendable {
         var abandonment: OperationError?
 
         var version: UInt64 = 0
-        var watchers: [CheckedContinuation<Void, Never>] = []
+        /// Set, and replaced, to wake those who wait.
+        var wakeUp = Latch<Void>()
         /// Streams that will tell somebody how it ended.
         var followers = 0
 
@@ -316,8 +317,7 @@ package final class Departure: Sendable {
 
     private func check(after wait: Duration) {
         // A little later: what is due then must not be a moment ahead.
-        let time = DispatchTime.now() + .nanoseconds(Int(clamping: (wait + .milliseconds(1)).nanoseconds))
-        DispatchQueue.global().asyncAfter(deadline: time) { [self] in check() }
+        DispatchQueue.global().asyncAfter(deadline: .now() + (wait + .milliseconds(1)).inSeconds) { [self] in check() }
     }
 
     /// Ends the drain if it can end, or has to.
@@ -410,23 +410,15 @@ package final class Departure: Sendable {
     private func wait(
         within timeout: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool
     ) async {
-        let isLate = Mutex(false)
+        let expiry = Latch<Void>()
         if let timeout {
-            let time = DispatchTime.now() + .nanoseconds(Int(clamping: timeout.nanoseconds))
-            DispatchQueue.global().asyncAfter(deadline: time) { [self] in
-                isLate.withLock { $0 = true }
+            DispatchQueue.global().asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in
+                expiry.set(())
                 wake()
             }
         }
-        while !isLate.withLock({ $0 }), !state.withLock({ condition($0) }) {
-            await withCheckedContinuation { continuation in
-                let isOver = state.withLock { state in
-                    if isLate.withLock({ $0 }) || condition(state) { return true }
-                    state.watchers.append(continuation)
-                    return false
-                }
-                if isOver { continuation.resume() }
-            }
+        while let wakeUp = state.withLock({ expiry.value != nil || condition($0) ? nil : $0.wakeUp }) {
+            await wakeUp.wait()
         }
     }
 
@@ -437,8 +429,7 @@ package final class Departure: Sendable {
 
     /// Wakes every waiter, so that it checks its condition again.
     private func wake() {
-        let watchers = state.withLock { exchange(&$0.watchers, with: []) }
-        for watcher in watchers { watcher.resume() }
+        state.withLock { exchange(&$0.wakeUp, with: Latch()) }.set(())
     }
 }
 

@@ -2,19 +2,16 @@
 
 import Dispatch
 import Glibc
-import Synchronization
 
 /// Calls back when the process is asked to end, and says whether it was for the first time.
 ///
 /// `@unchecked Sendable`: the sources are set once and only cancelled afterwards.
 package final class SignalWatch: @unchecked Sendable {
-    private final class Flag: Sendable { let value = Mutex(false) }
-
     private let sources: [any DispatchSourceSignal]
-    private let flag: Flag
+    private let firstSignal = Latch<Void>()
 
     /// Whether the process was asked to end.
-    package var hasCome: Bool { flag.value.withLock { $0 } }
+    package var hasCome: Bool { firstSignal.value != nil }
 
     /// Returns once the signals are handled. Until then they keep their default action, so none is lost.
     ///
@@ -23,19 +20,14 @@ package final class SignalWatch: @unchecked Sendable {
         _ onSignal: @escaping @Sendable (_ name: String, _ isFirst: Bool) -> Void,
         onHangUp: (@Sendable () -> Void)? = nil
     ) async {
-        let flag = Flag()
-        self.flag = flag
+        let firstSignal = firstSignal
         sources = [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT"), (SIGHUP, "SIGHUP")].compactMap { number, name in
             // Started with nohup, to outlive its terminal.
             if number == SIGHUP, Self.isIgnored(number) { return nil }
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             source.setEventHandler {
                 if number == SIGHUP, let onHangUp { return onHangUp() }
-                let isFirst = flag.value.withLock { hasCome in
-                    defer { hasCome = true }
-                    return !hasCome
-                }
-                onSignal(name, isFirst)
+                onSignal(name, firstSignal.set(()))
             }
             return source
         }

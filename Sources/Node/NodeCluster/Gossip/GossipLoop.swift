@@ -8,6 +8,7 @@
 
 import ClusterModel
 import Membership
+import NodeSupport
 import Synchronization
 import SystemSupport
 import Transport
@@ -17,7 +18,7 @@ import Wire
 struct GossipHooks: Sendable {
     /// Effects that need TCP or the disk.
     var carryOut: @Sendable (MembershipEffect) -> Void
-    var onEvent: @Sendable (MembershipEvent, MemberNames) -> Void
+    var onEvent: @Sendable (MembershipEvent, Membership) -> Void
     /// After a turn in which a member has come, gone or changed.
     var onMembers: @Sendable ([MemberView]) -> Void
     /// After every turn.
@@ -25,16 +26,6 @@ struct GossipHooks: Sendable {
     var onRefusal: @Sendable (DuplicateIdentity) -> Void
     /// Whether a datagram may be sent to an address.
     var maySend: @Sendable (GossipPacket, Endpoint) -> Bool = { _, _ in true }
-}
-
-/// Names of members for the log, read on the loop's thread.
-struct MemberNames {
-    let core: Membership
-
-    /// "scan-3 (10.0.0.3:7400)", or the id of one that is not known any more.
-    func text(_ id: NodeID) -> String {
-        core.view(of: id).map { "\($0.facts.name) (\($0.facts.endpoint))" } ?? "\(id)"
-    }
 }
 
 /// Runs a `Membership` core on its own OS thread.
@@ -56,7 +47,6 @@ package final class GossipLoop: Sendable {
         /// Who waits for the core's reply to a peer's request; gets nil when the loop has ended.
         var replies: [StreamID: CheckedContinuation<MembershipEffect?, Never>] = [:]
         var hasEnded = false
-        var endWaiters: [CheckedContinuation<Void, Never>] = []
     }
 
     /// The most datagrams that one turn handles before it reads the clock again.
@@ -68,6 +58,7 @@ package final class GossipLoop: Sendable {
     private let socket: DatagramSocket
     private let hooks: GossipHooks
     private let shared = Mutex(Shared())
+    private let ended = Latch<Void>()
     private let origin = ContinuousClock.now
 
     init(socket: DatagramSocket, hooks: GossipHooks) {
@@ -82,11 +73,7 @@ package final class GossipLoop: Sendable {
         keyring: Keyring, cluster: ClusterIdentity, makeCore: @escaping @Sendable (Instant) -> Membership
     ) {
         OSThread.start("gossip") { [self] in
-            var core = makeCore(now)
-            var counts = DropCounts()
-            var sealer = GossipSealer(keyring: keyring, cluster: cluster, identity: core.identity)
-            var opener = GossipOpener(keyring: keyring, cluster: cluster)
-            run(&core, &counts, &sealer, &opener, primary: keyring.primary)
+            run(makeCore(now), keyring: keyring, cluster: cluster)
             finish()
         }
     }
@@ -158,18 +145,17 @@ package final class GossipLoop: Sendable {
     /// - Parameter comesBack: the node keeps its data and will be started again.
     package func leave(comesBack: Bool = false) async {
         post(comesBack ? .leaveForRestart : .leave)
-        await withCheckedContinuation { continuation in
-            if !whileRunning({ $0.endWaiters.append(continuation) }) { continuation.resume() }
-        }
+        await ended.wait()
     }
 
     // MARK: On the thread
 
-    private func run(
-        _ core: inout Membership, _ counts: inout DropCounts, _ sealer: inout GossipSealer,
-        _ opener: inout GossipOpener, primary first: ClusterKey
-    ) {
-        var primary = first
+    private func run(_ first: consuming Membership, keyring: Keyring, cluster: ClusterIdentity) {
+        var core: Membership = first
+        var counts = DropCounts()
+        var sealer = GossipSealer(keyring: keyring, cluster: cluster, identity: core.identity)
+        var opener = GossipOpener(keyring: keyring, cluster: cluster)
+        var primary = keyring.primary
         var effects: [MembershipEffect] = []
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Limits.datagramByteCount + 1, alignment: 8)
         defer { buffer.deallocate() }
@@ -245,7 +231,7 @@ package final class GossipLoop: Sendable {
             if hooks.maySend(packet, endpoint) { socket.send(bytes, to: endpoint) }
         case .replyToExchange(let stream, _), .replyToProbe(let stream, _):
             shared.withLock { $0.replies.removeValue(forKey: stream) }?.resume(returning: effect)
-        case .event(let event): hooks.onEvent(event, MemberNames(core: core))
+        case .event(let event): hooks.onEvent(event, core)
         case .raiseBoot:
             sealer.replace(identity: core.identity)
             hooks.carryOut(effect)
@@ -263,7 +249,7 @@ package final class GossipLoop: Sendable {
         let left: Shared = shared.withLock { exchange(&$0, with: Shared(hasEnded: true)) }
         for case .inspect(let read) in left.items { read(nil) }
         for continuation in left.replies.values { continuation.resume(returning: nil) }
-        for waiter in left.endWaiters { waiter.resume() }
+        ended.set(())
         socket.close()
     }
 }

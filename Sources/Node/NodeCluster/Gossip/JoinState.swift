@@ -3,13 +3,15 @@
 import ClusterModel
 import Dispatch
 import Membership
+import NodeSupport
 import Synchronization
 
 /// Follows the membership core's tries to join.
 final class JoinState: Sendable {
+    private typealias Waiter = Latch<Result<(through: Endpoint, members: Int), OperationError>>
+
     private struct State {
-        var waiters: [UInt64: CheckedContinuation<(through: Endpoint, members: Int), any Error>] = [:]
-        var nextWaiter: UInt64 = 0
+        var waiters: [Waiter] = []
         var hasJoined = false
         /// Of the latest `join`.
         var seeds: [Endpoint] = []
@@ -58,9 +60,9 @@ final class JoinState: Sendable {
         case .joined(let endpoint, let members):
             let waiters = state.withLock { state in
                 (state.hasJoined, state.complaints) = (true, [:])
-                return exchange(&state.waiters, with: [:]).values
+                return exchange(&state.waiters, with: [])
             }
-            for waiter in waiters { waiter.resume(returning: (endpoint, members)) }
+            for waiter in waiters { waiter.set(.success((endpoint, members))) }
         case .joinFailed(let endpoint, let why, _):
             let failure: OperationError? = state.withLock { state in
                 state.complaints[endpoint] = why
@@ -95,12 +97,8 @@ final class JoinState: Sendable {
     }
 
     private func failWaiters(_ failure: OperationError, code: String = "join") {
-        let waiters = state.withLock { exchange(&$0.waiters, with: [:]) }.values
-        for waiter in waiters {
-            waiter.resume(
-                throwing: OperationError(
-                    failure.message, hint: failure.hint, kind: failure.kind, code: code))
-        }
+        let failure = OperationError(failure.message, hint: failure.hint, kind: failure.kind, code: code)
+        for waiter in state.withLock({ exchange(&$0.waiters, with: []) }) { waiter.set(.failure(failure)) }
     }
 
     /// Begins a try and returns when a seed has answered. Throws when none has within the time, one refuses, or all
@@ -108,27 +106,24 @@ final class JoinState: Sendable {
     func join(_ seeds: [Endpoint], within timeout: Duration, _ begin: () -> Void) async throws -> (
         through: Endpoint, members: Int
     ) {
-        try await withCheckedThrowingContinuation { continuation in
-            let number = state.withLock { state in
-                (state.hasJoined, state.seeds) = (false, seeds)
-                state.complaints = [:]
-                defer { state.nextWaiter += 1 }
-                state.waiters[state.nextWaiter] = continuation
-                return state.nextWaiter
-            }
-            timers.asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in
-                let (waiter, complaint, keyFailure) = state.withLock {
-                    ($0.waiters.removeValue(forKey: number), $0.complaint, $0.keyFailure)
-                }
-                waiter?.resume(
-                    throwing: keyFailure
-                        ?? OperationError(
-                            "no seed answered within \(Int(timeout.inSeconds)) s\(complaint.isEmpty ? "" : ": ")\(complaint)",
-                            hint: "the node keeps retrying; `node doctor` tests each seed", kind: .incomplete,
-                            code: "join-timeout"))
-            }
-            begin()
+        let waiter = Waiter()
+        state.withLock { state in
+            (state.hasJoined, state.seeds) = (false, seeds)
+            state.complaints = [:]
+            state.waiters = state.waiters.filter { $0.value == nil } + [waiter]
         }
+        timers.asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in
+            let (complaint, keyFailure) = state.withLock { ($0.complaint, $0.keyFailure) }
+            let failure: OperationError =
+                keyFailure
+                ?? OperationError(
+                    "no seed answered within \(Int(timeout.inSeconds)) s\(complaint.isEmpty ? "" : ": ")\(complaint)",
+                    hint: "the node keeps retrying; `node doctor` tests each seed", kind: .incomplete,
+                    code: "join-timeout")
+            waiter.set(.failure(failure))
+        }
+        begin()
+        return try await waiter.wait().get()
     }
 
     /// Ends a node that was started by `node join` and is still alone after that time.

@@ -135,10 +135,7 @@ final class RegistryVisitor: Sendable {
     }
 
     private func note(_ failure: String?) {
-        let hadFailed = state.withLock { state in
-            defer { state.failure = failure }
-            return state.failure != nil
-        }
+        let hadFailed = state.withLock { exchange(&$0.failure, with: failure) } != nil
         if let failure, !hadFailed {
             logger.warning("seed \(seed): \(failure); the cluster keeps working, but new nodes may not find it")
         } else if failure == nil, hadFailed {

@@ -1,6 +1,7 @@
 // Seeds that are host names get their addresses late, and change them: machines that boot together, a service of Kubernetes.
 
 import ClusterModel
+import Membership
 import Synchronization
 import Transport
 
@@ -41,15 +42,15 @@ final class SeedNames: Sendable {
         }
     }
 
-    /// Resolves the names repeatedly until `stop` is called or `isAlone` returns nil. Does nothing if all seeds are
+    /// Resolves the names repeatedly until `stop` is called or the gossip loop ends. Does nothing if all seeds are
     /// numeric.
-    func start(isAlone: @escaping @Sendable () async -> Bool?, report: @escaping @Sendable ([Endpoint]) -> Void) {
+    func start(_ gossip: GossipLoop, report: @escaping @Sendable ([Endpoint]) -> Void) {
         guard !names.isEmpty else { return }
         let task = Task {
             while (try? await Task.sleep(for: interval)) != nil {
                 var found: [Endpoint] = []
                 for name in names { found += (try? await name.resolve().get()) ?? [] }
-                guard let isAlone = await isAlone() else { return }
+                guard let isAlone = await gossip.inspect({ core, _ in core.presentCount <= 1 }) else { return }
                 report(note(found, isAlone: isAlone))
             }
         }

@@ -78,8 +78,6 @@ struct FolderRegistry: SeedRegistry {
     let path: String
     private let queue = BlockingQueue("seed-folder")
 
-    init(path: String) { self.path = path }
-
     private func failure(_ verb: String) -> OperationError {
         OperationError("cannot \(verb) \(path): \(Errno.latest.reason)")
     }

@@ -75,11 +75,7 @@ final class SeedSearch: Sendable {
         }
         if !seeds.numeric.isEmpty { gossip.post(.join(seeds.numeric)) }
         if !seeds.resolved.isEmpty { report(seeds.resolved.map { SeedContact($0) }, Self.nameSource) }
-        names.start {
-            await gossip.inspect { core, _ in core.presentCount <= 1 }
-        } report: { endpoints in
-            report(endpoints.map { SeedContact($0) }, Self.nameSource)
-        }
+        names.start(gossip) { report($0.map { SeedContact($0) }, Self.nameSource) }
         for (index, visitor) in visitors.enumerated() {
             visitor.start(gossip, keys: keys) { report($0, Self.nameSource + 1 + index) }
         }

@@ -13,7 +13,6 @@ import Wire
 /// The parts of a running node from which its `DeduplicationDependencies` are built.
 struct DeduplicationParts: Sendable {
     let node: NodeID
-    let layout: ShardLayout
     let loop: StepLoop
     let cluster: ClusterReference
     let reader: LedgerReader
@@ -32,7 +31,9 @@ struct DeduplicationParts: Sendable {
         return DeduplicationDependencies(
             node: node, engine: Recogniser.engineVersion, models: { names.models(of: $0, profile: $1) },
             learn: { names.learn($0, of: $1, profile: $2) }, home: { home(of: $0) },
-            ask: { sender.ask($0, at: $1, cancellation: $2) }, tell: { sender.note($0, to: $1) }, own: { own($0) },
+            ask: { sender.ask($0, at: $1, cancellation: $2) }, tell: { sender.note($0, to: $1) },
+            // A job that cannot be read is one that is not here.
+            own: { (try? reader.record($0)).flatMap { KnownResult($0) } },
             others: { others($0, $1) },
             onRefusal: { job in
                 logger.notice("the result of job \(job) belongs to a different image: recognising again")
@@ -52,15 +53,9 @@ struct DeduplicationParts: Sendable {
         return (try? answer.get()).map { ContentCodec.decode($0, wanted: message.wanted) }
     }
 
-    /// A job that cannot be read is one that is not here.
-    private func own(_ job: JobKey) -> KnownResult? {
-        guard let read = try? reader.record(job) else { return nil }
-        return KnownResult(read)
-    }
-
     private func others(_ job: JobKey, _ cancellation: SourceCancellation) -> KnownResult? {
         guard let placement = loop.snapshot?.placement else { return nil }
-        let holders = placement.replicas(of: layout.shard(of: job)).filter {
+        let holders = placement.replicas(of: placement.layout.shard(of: job)).filter {
             $0 != node && placement.alive.contains($0)
         }
         for holder in holders.prefix(Self.holderCount) where !cancellation.isCancelled {

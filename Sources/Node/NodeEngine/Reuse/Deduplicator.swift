@@ -41,19 +41,6 @@ struct DeduplicationDependencies: Sendable {
     var onRefusal: @Sendable (JobKey) -> Void
 }
 
-/// Counters of a node's deduplication since it started.
-package struct DeduplicationMetrics: Hashable, Sendable {
-    /// Jobs that got another one's result.
-    package var reused = 0
-    /// Jobs that waited for another one of this node.
-    var followed = 0
-    /// Questions to other nodes, and those that were answered with a job.
-    package var asked = 0
-    package var found = 0
-    /// Results that were not what the index said.
-    package var refused = 0
-}
-
 /// Decides for each job whether to reuse the result of an identical image, wait for one, or recognise the image.
 ///
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
@@ -87,7 +74,7 @@ package final class Deduplicator: @unchecked Sendable {
     private var recent = RecentResults()
     private var index = ContentIndex()
     private var foundByteCount = 0
-    private var counters = DeduplicationMetrics()
+    private var reuses = 0
     private var isStopped = false
 
     /// Blocks while the journal is read.
@@ -102,8 +89,8 @@ package final class Deduplicator: @unchecked Sendable {
         journal?.replay { index.note($0.content, $0.job) }
     }
 
-    /// The deduplication counters since the node started.
-    package var metrics: DeduplicationMetrics { condition.withLock { counters } }
+    /// The jobs that have got another one's result since the node started.
+    package var reusedCount: Int { condition.withLock { reuses } }
 
     /// The number of jobs that are waiting for another job with the same content; for tests.
     var followerCount: Int { condition.withLock { followingCount } }
@@ -158,7 +145,7 @@ package final class Deduplicator: @unchecked Sendable {
             if isStopped || entry.isCancelled { return .givenBack }
             let known = recent.result(content).flatMap { $0.job == assignment.key ? nil : $0.copy(for: content) }
             if let result = entry.found ?? known {
-                counters.reused += 1
+                reuses += 1
                 return .reused(result)
             }
             // Its worker ended before it took the job.
@@ -168,7 +155,6 @@ package final class Deduplicator: @unchecked Sendable {
                 entries[name]?.isFirst = true
                 return .recognise
             }
-            if end == nil { counters.followed += 1 }
             let limit = end ?? ContinuousClock.now + timeout
             end = limit
             followingCount += 1
@@ -245,12 +231,7 @@ package final class Deduplicator: @unchecked Sendable {
         guard let home = dependencies.home(content), home != dependencies.node, !cancellation.isCancelled else {
             return nil
         }
-        let job = dependencies.ask(content, home, cancellation)
-        condition.withLock {
-            counters.asked += 1
-            if job != nil { counters.found += 1 }
-        }
-        guard let job, job != key, job != known else { return nil }
+        guard let job = dependencies.ask(content, home, cancellation), job != key, job != known else { return nil }
         return result(of: job, content, cancellation)
     }
 
@@ -261,7 +242,6 @@ package final class Deduplicator: @unchecked Sendable {
             return nil
         }
         if let copy = known.copy(for: content) { return copy }
-        condition.withLock { counters.refused += 1 }
         dependencies.onRefusal(job)
         return nil
     }

@@ -109,10 +109,7 @@ package final class SampleWorkers: Sendable {
     /// Gives back what runs and what waits, and ends the workers. Blocks: never call it on the cooperative pool, or from an
     /// `End`.
     package func stop() {
-        let (pool, waiting) = state.withLock { state in
-            defer { (state.pool, state.waiting) = (nil, []) }
-            return (state.pool, state.waiting)
-        }
+        let (pool, waiting) = state.withLock { ($0.pool.take(), exchange(&$0.waiting, with: [])) }
         for request in waiting { request.end(nil, .returned) }
         prefetcher.stop()
         fallbackEngines?.stop(after: .zero)
@@ -168,9 +165,7 @@ package final class SampleWorkers: Sendable {
         }
         pool?.interrupt(slot)
         let hopeless: [Request] = state.withLock { state in
-            guard state.closed.count == slotCount else { return [] }
-            defer { state.waiting = [] }
-            return state.waiting
+            state.closed.count == slotCount ? exchange(&state.waiting, with: []) : []
         }
         for request in hopeless {
             prefetcher.discard(request.assignment)

@@ -62,7 +62,7 @@ package struct NodeSources: Sendable {
         resolver.overflowFolder = options.dataDirectory
         self.resolver = resolver
         let parts = DeduplicationParts(
-            node: node, layout: layout, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)
+            node: node, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)
         let deduplicator =
             options.reusesResults
             ? Deduplicator(parts.dependencies(names: models), journal: ContentJournal(in: options.dataDirectory)) : nil

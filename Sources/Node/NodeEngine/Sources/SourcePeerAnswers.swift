@@ -23,7 +23,7 @@ package struct SourcePeerAnswers: Sendable {
     package func readSource(
         _ request: Ocr_V1_ReadSourceRequest, send: @escaping @Sendable (Ocr_V1_SourceChunk) async throws -> Void
     ) async throws {
-        let question = try Self.decoded { () throws(PacketError) in try SourceCodec.decode(request) }
+        let question = try Self.decoded(SourceCodec.decode(request))
         let disk = BlockingQueue("source-read")
         let opened = try await disk.run {
             if question.isForCompanion { return server.open(question) }
@@ -50,13 +50,8 @@ package struct SourcePeerAnswers: Sendable {
         if let digest = served.description.digest { header.header.sha256 = Data(digest.bytes) }
         try await send(header)
         if question.isDigestOnly { return }
-        while true {
-            switch await disk.run({ served.next() }) {
-            case .failure(let failure): throw OperationError(failure)
-            case .success(nil): return
-            case .success(let bytes?):
-                try await send(Ocr_V1_SourceChunk.with { $0.bytes = Data(bytes) })
-            }
+        while let bytes = try await disk.run({ served.next() }).mapError({ OperationError($0) }).get() {
+            try await send(Ocr_V1_SourceChunk.with { $0.bytes = Data(bytes) })
         }
     }
 
@@ -72,7 +67,7 @@ package struct SourcePeerAnswers: Sendable {
         guard offer.entries.count <= Limits.spoolOfferCount else {
             throw OperationError.badUsage("\(offer.entries.count) offers in one message")
         }
-        let offers = try offer.entries.map { try Self.offer($0) }
+        let offers: [SpoolOffer] = try offer.entries.map { try Self.decoded(SourceCodec.decode($0)) }
         let cancellation = SourceCancellation()
         var answers = await withTaskCancellationHandler {
             await BlockingQueue("spool-offer").run { receiver.answers(to: offers, cancellation: cancellation) }
@@ -124,7 +119,7 @@ package struct SourcePeerAnswers: Sendable {
             switch chunk.kind {
             case .header(let entry):
                 guard writer == nil else { throw OperationError.badUsage("a second header") }
-                let offer = try Self.offer(entry)
+                let offer: SpoolOffer = try Self.decoded(SourceCodec.decode(entry))
                 byteCount = offer.byteCount
                 writer = try await disk.run { try receiver.begin(offer) }
             case .bytes(let bytes):
@@ -149,12 +144,8 @@ package struct SourcePeerAnswers: Sendable {
         return receiver
     }
 
-    private static func offer(_ entry: Ocr_V1_SpoolEntry) throws -> SpoolOffer {
-        try decoded { () throws(PacketError) in try SourceCodec.decode(entry) }
-    }
-
-    private static func decoded<Value>(_ body: () throws(PacketError) -> Value) throws -> Value {
-        do throws(PacketError) {
+    private static func decoded<Value>(_ body: @autoclosure () throws -> Value) throws -> Value {
+        do {
             return try body()
         } catch {
             throw OperationError.badUsage("the request is malformed: \(error)")

@@ -75,10 +75,7 @@ struct SourcePeerCalls: SourcePeers, SpoolPeers {
             await clients.ask(
                 PeerMethod.OfferSpool.self, request, at: endpoint, member: node, timeout: Self.offerTimeout)
         }
-        switch result {
-        case .success(let answer): return .success(Self.answers(answer, count: offers.count))
-        case .failure(let failure): return .failure(SpoolUnreachable(failure.message))
-        }
+        return result.map { Self.answers($0, count: offers.count) }.mapError { SpoolUnreachable($0.message) }
     }
 
     /// The answer to each offer. Indices that were not asked about are passed over.

@@ -6,6 +6,7 @@ import Membership
 import NodeCluster
 import NodeSupport
 import Results
+import SwiftProtobuf
 import SystemSupport
 import Transport
 import Wire
@@ -65,7 +66,7 @@ extension AdminService {
         var response = Ocr_V1_KeysResponse()
         let present = members.filter { $0.status.isPresent }
         response.members = UInt64(present.count)
-        var states: [String: (accepted: UInt64, used: UInt64)] = [:]
+        var states: [String: Ocr_V1_KeyState] = [:]
         for (name, answer) in try await ask(change, present, cluster) {
             switch answer {
             case .failure(let failure): response.failures.append(Self.failure(name, failure.message))
@@ -76,18 +77,12 @@ extension AdminService {
                     response.failures.append(Self.failure(name, ring.refusal))
                 }
                 for (position, digest) in ring.keys.enumerated() {
-                    states[digest, default: (0, 0)].accepted += 1
-                    if position == 0 { states[digest, default: (0, 0)].used += 1 }
+                    states[digest, default: .with { $0.digest = digest }].acceptedBy += 1
+                    if position == 0 { states[digest]?.usedBy += 1 }
                 }
             }
         }
-        response.keys = states.sorted { ($0.value.used, $1.key) > ($1.value.used, $0.key) }.map { digest, counts in
-            var state = Ocr_V1_KeyState()
-            state.digest = digest
-            state.acceptedBy = counts.accepted
-            state.usedBy = counts.used
-            return state
-        }
+        response.keys = states.values.sorted { ($0.usedBy, $1.digest) > ($1.usedBy, $0.digest) }
         return response
     }
 

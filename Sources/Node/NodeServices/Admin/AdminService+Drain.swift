@@ -193,14 +193,14 @@ extension AdminService {
         let remaining = await drainControl.remainingNodes()
         if remaining == 0 {
             let left = try await readLedger { try await own.ownRecords() }
-            guard left.total > 0 else { return nil }
+            guard left.jobs + left.results > 0 else { return nil }
             return OperationError.refused(
                 "last-node",
-                "this is the last node: \(HumanText.count(left.pending, "job")) and "
-                    + "\(HumanText.count(left.total - left.pending, "result")) exist only on this node",
+                "this is the last node: \(HumanText.count(left.jobs, "job")) and "
+                    + "\(HumanText.count(left.results, "result")) exist only on this node",
                 hint: "export them and use --force, or use `node stop` to keep them on this disk")
         }
-        if let problem = try await LocalSinks(questions).unshared() { return LocalSinks.refusal(problem) }
+        if let problem = try await LocalSinks.unshared(questions) { return LocalSinks.refusal(problem) }
         return replicaRefusal(request, remaining: remaining)
     }
 
@@ -287,8 +287,8 @@ extension AdminService {
         var silent: [NodeID] = []
         if remaining == 0 {
             let left = try await readLedger { try await own.ownRecords() }
-            progress.jobsLeft = UInt64(left.pending)
-            progress.resultsLeft = UInt64(left.total - left.pending)
+            progress.jobsLeft = UInt64(left.jobs)
+            progress.resultsLeft = UInt64(left.results)
         } else {
             let proof = try await lastingProof()
             progress.jobsLeft = UInt64(proof.jobs)
@@ -375,8 +375,8 @@ extension AdminService {
         progress.files = spooling.examples.map { Data($0.bytes) }
         guard let core = departure.progress else {
             if let left = try await withTimeout(timeout, { try await own.ownRecords() }) {
-                progress.jobsLeft = UInt64(left.pending)
-                progress.resultsLeft = UInt64(left.total - left.pending)
+                progress.jobsLeft = UInt64(left.jobs)
+                progress.resultsLeft = UInt64(left.results)
             } else {
                 progress.message = Self.uncounted
             }
@@ -403,13 +403,13 @@ extension AdminService {
 
     private func lastWords() async throws -> Ocr_V1_DrainProgress {
         var last = try await drainProgress(within: Self.readTimeout)
-        let verdict: Verdict = await drainControl.verdict(own)
+        let verdict: Verdict = await drainControl.verdict()
         last.safe = verdict.isProved
         last.phase = "done"
         last.finished = true
         if drainControl.purpose.stopsCluster {
             last.holdings = try await readLedger { try await own.holdings() }.message
-            last.filesLeft = await drainControl.verifyFolders(own).state == .proved ? 0 : 1
+            last.filesLeft = await drainControl.verifyFolders().state == .proved ? 0 : 1
             last.requests = UInt64(departure.requestCount)
         }
         if departure.mode == .restart {
@@ -423,13 +423,9 @@ extension AdminService {
     }
 
     private static func lastWords(abandoned failure: OperationError) -> Ocr_V1_DrainProgress {
-        var last = Ocr_V1_DrainProgress()
-        last.phase = "done"
-        last.finished = true
-        last.safe = failure.kind == .harmless
-        last.exitCode = last.safe ? 0 : 2
-        last.message = "\(failure.message); \(last.safe ? "safe to terminate" : "NOT safe to terminate")"
-        return last
+        let isSafe: Bool = failure.kind == .harmless
+        return verdict(
+            "\(failure.message); \(isSafe ? "" : "NOT ")\(safeText)", exitCode: isSafe ? 0 : 2, isSafe: isSafe)
     }
 
     private func overdue() async throws -> Ocr_V1_DrainProgress {

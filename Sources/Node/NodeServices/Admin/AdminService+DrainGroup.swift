@@ -114,7 +114,7 @@ extension AdminService {
     /// Nodes that could take over once the targets are gone.
     private func remainingCount(without targets: DrainTargets) async -> Int {
         let leaving = Set(targets.others.map(\.member.identity.id) + (targets.includesSelf ? [facts.id] : []))
-        let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let members = await cluster.members()
         return members.count {
             $0.status.isPresent && $0.facts.serviceState == .serving && !leaving.contains($0.identity.id)
         }
@@ -181,20 +181,8 @@ extension AdminService {
         if follows, targets.includesSelf { drainControl.relay(for: deadline(of: drainRequest)) }
         let outcomes = await departure.following {
             await withTaskGroup(of: DrainOutcome.self) { group in
-                for other in targets.others {
-                    group.addTask {
-                        await Self.outcome(of: drainRequest, id: other.member.identity.id, name: other.name) { take in
-                            try await other.follow(PeerMethod.Drain.self, drainRequest) { take($0) }
-                        }
-                    }
-                }
-                if targets.includesSelf {
-                    group.addTask {
-                        await Self.outcome(of: drainRequest, id: facts.id, name: facts.name) { take in
-                            try await drainHere(drainRequest) { take($0) }
-                        }
-                    }
-                }
+                for other in targets.others { group.addTask { await outcome(of: drainRequest, on: other) } }
+                if targets.includesSelf { group.addTask { await outcome(of: drainRequest, on: nil) } }
                 var outcomes: [DrainOutcome] = []
                 for await outcome in group { outcomes.append(outcome) }
                 return outcomes
@@ -203,21 +191,24 @@ extension AdminService {
         return outcomes.sorted { ($0.last.node, $0.id) < ($1.last.node, $1.id) }
     }
 
-    private static func outcome(
-        of drainRequest: Ocr_V1_DrainRequest, id: NodeID, name: String,
-        _ call: (@escaping @Sendable (Ocr_V1_DrainProgress) -> Void) async throws -> Void
-    ) async -> DrainOutcome {
+    /// Sends a drain request to another node, or to this one (nil).
+    private func outcome(of drainRequest: Ocr_V1_DrainRequest, on other: RemoteNode?) async -> DrainOutcome {
         let latest = Mutex<Ocr_V1_DrainProgress?>(nil)
-        var failure = verdict("the node exited before its drain was verified", exitCode: 2)
+        let take: @Sendable (Ocr_V1_DrainProgress) -> Void = { progress in latest.withLock { $0 = progress } }
+        var failure = Self.verdict("the node exited before its drain was verified", exitCode: 2)
         do {
-            try await call { progress in latest.withLock { $0 = progress } }
+            if let other {
+                try await other.follow(PeerMethod.Drain.self, drainRequest, receive: take)
+            } else {
+                try await drainHere(drainRequest, take)
+            }
         } catch {
-            failure = verdict("\(error)", exitCode: (error as? OperationError)?.kind == .refused ? 3 : 2)
+            failure = Self.verdict("\(error)", exitCode: (error as? OperationError)?.kind == .refused ? 3 : 2)
         }
         let answer = latest.withLock { $0 }.flatMap { $0.finished || drainRequest.detach ? $0 : nil }
         var last = answer ?? failure
-        last.node = name
-        return DrainOutcome(id: id, last: last, hasAnswered: answer != nil)
+        last.node = other?.name ?? facts.name
+        return DrainOutcome(id: other?.member.identity.id ?? facts.id, last: last, hasAnswered: answer != nil)
     }
 
     // MARK: Messages

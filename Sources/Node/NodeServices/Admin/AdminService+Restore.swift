@@ -34,7 +34,7 @@ extension AdminService {
         answer: (Ocr_V1_SubmitProgress) async throws -> Void
     ) async throws {
         try await requireOneVersion()
-        let saved: Batch = try Self.validated { () throws(PacketError) in try BackupCodec.batch(header) }
+        let saved: Batch = try Self.validated(BackupCodec.batch(header))
         let sink: SinkContents? = try await sinkContents(of: saved)
         let mayHaveJobs: Bool = try await own.batches(named: nil).contains { $0.id.name == saved.id.name }
         let batch: Batch = try await openRestored(saved, sink: sink)
@@ -90,8 +90,7 @@ extension AdminService {
     private func recordWatches(of header: Ocr_V1_BackupBatch, in batch: BatchID) async throws {
         let known: [SourceReference] = (loop.snapshot?.watches ?? []).filter { $0.batch == batch }.map(\.source)
         let stored: [UInt64: SubmissionRecord] = try await changes.inventory(of: batch).submissions
-        for watch in try Self.validated({ () throws(PacketError) in try BackupCodec.watches(header) })
-        where !known.contains(watch.source) {
+        for watch in try Self.validated(BackupCodec.watches(header)) where !known.contains(watch.source) {
             let records = WatchRecords(watch, among: [])
             var record: SubmissionRecord = records.nextRun(after: stored[records.id], owner: facts.id, boot: facts.boot)
             (record.state, record.recipe) = (.interrupted, Ocr_V1_SubmitRecipe(watch).bytes)
@@ -108,7 +107,7 @@ extension AdminService {
             hint: "finish the upgrade first")
     }
 
-    private static func validated<Value>(_ decode: () throws(PacketError) -> Value) throws(OperationError) -> Value {
+    private static func validated<Value>(_ decode: @autoclosure () throws -> Value) throws(OperationError) -> Value {
         do { return try decode() } catch { throw OperationError("the backup is invalid: \(error)") }
     }
 
@@ -161,9 +160,7 @@ extension AdminService {
     private func withoutConflicts(_ jobs: [Ocr_V1_CopyMessage], in batch: BatchID) async throws
         -> (wanted: [RestoredJob], conflicts: [Ocr_V1_SubmitRejection])
     {
-        let records: [Record] = try jobs.map { job in
-            try Self.validated { () throws(PacketError) in try BackupCodec.record(job.record) }
-        }
+        let records: [Record] = try jobs.map { try Self.validated(BackupCodec.record($0.record)) }
         let files: [JobKey] = records.map { JobKeys.key(batch: batch, source: $0.specification.source, pages: .all) }
         let keys: [JobKey] = records.map(\.specification).map {
             JobKeys.key(batch: batch, source: $0.source, pages: $0.pages)
@@ -214,7 +211,7 @@ extension AdminService {
             var delivered: [SinkEntry] = []
             var superseded: Set<SourceReference> = []
             for (job, state) in jobs {
-                var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
+                var copy: RecordCopy = try Self.validated(BackupCodec.copy(job))
                 copy = Self.moved(copy, to: batch.id, origin: origin)
                 let source: SourceReference = copy.record.specification.source
                 let held: [SinkEntry] = try sink?.index.jobs(of: source) ?? []
@@ -224,10 +221,8 @@ extension AdminService {
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
                 if isLost { shortfall.requeued += 1 }
                 // The restarted job then displaces it again.
-                let earlier: RecordCopy? = try Self.validated { () throws(PacketError) in
-                    try BackupCodec.earlier(of: job)
-                }
-                .map { Self.moved($0, to: batch.id, origin: origin) }
+                let earlier: RecordCopy? = try Self.validated(BackupCodec.earlier(of: job))
+                    .map { Self.moved($0, to: batch.id, origin: origin) }
                 if let text = try [copy, earlier].compactMap(\.self).first(where: Self.hasText) {
                     let lines: [SinkEntry]? = try sink.map { try held + $0.index.earlierLines(of: source) }
                     switch SavedResult(text).decide(state, delivered: lines) {

@@ -21,14 +21,14 @@ extension AdminService {
         let call = SubmitCall(loop)
         do {
             defer { call.running.withLock { $0 = nil } }
-            try await exchange(request, response, call)
+            let isComplete: Bool = try await exchange(request, response, call)
             guard let intake = call.intake else { return }
-            if let problem = try await intake.end(isComplete: call.isComplete) {
+            if let problem = try await intake.end(isComplete: isComplete) {
                 try await response.write(Ocr_V1_SubmitProgress.with { $0.unfinished = problem })
             }
             // Any node can continue a listing.
             call.running.withLock { $0 = nil }
-            if call.isComplete, let listing = await intake.listing { try await admissions.follow(listing, response) }
+            if isComplete, let listing = await intake.listing { try await admissions.follow(listing, response) }
         } catch {
             // In a task of its own: this one may be cancelled.
             if let intake = call.intake { await Task { await intake.interrupt() }.value }
@@ -36,55 +36,54 @@ extension AdminService {
         }
     }
 
-    /// Takes the client's messages and answers each. Returns when all are answered.
+    /// Takes the client's messages and answers each. Once all are answered, returns whether it has sent everything.
     private func exchange(
         _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>,
         _ response: GRPCCore.RPCWriter<Ocr_V1_SubmitProgress>, _ call: SubmitCall
-    ) async throws {
+    ) async throws -> Bool {
         // Chunks are read while earlier ones wait for their commit: one commit then holds several of them.
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        try await withThrowingTaskGroup(of: Void.self, returning: Bool.self) { group in
             group.addTask {
-                defer {
-                    call.answers.close()
-                    call.backpressure.close()
-                }
+                defer { call.close() }
                 while let answer = try await call.answers.next() {
                     let (progress, rejectedKeys) = try await answer.settled()
-                    if let flight = answer.flight { call.backpressure.end(flight) }
+                    if let flight = answer.flight { call.end(flight) }
                     await call.intake?.note(
                         accepted: answer.entryCount - Int(clamping: progress.unanswered), rejected: rejectedKeys)
                     try await response.write(progress)
                 }
             }
-            group.addTask {
-                do {
-                    try await take(request, call)
-                    call.answers.finish(.success(()))
-                } catch {
-                    // Who waits for an answer hears of it after those before it.
-                    call.answers.finish(.failure(error))
-                }
+            var isComplete: Bool = false
+            do {
+                isComplete = try await take(request, call)
+                call.answers.finish(.success(()))
+            } catch {
+                // Who waits for an answer hears of it after those before it.
+                call.answers.finish(.failure(error))
             }
             try await group.waitForAll()
+            return isComplete
         }
     }
 
     private func take(
         _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>, _ call: SubmitCall
-    ) async throws {
+    ) async throws -> Bool {
         var opened: (batch: Batch, header: Ocr_V1_SubmitHeader)?
         // Stands in for the batch and the record while only the client can find out whether its sources exist.
         var deferral: OpenStreams.Hold?
         var chunkNumber: UInt64 = 0
+        var isComplete: Bool = false
         var messages = request.makeAsyncIterator()
         while let message = try await messages.next() {
             if case .batch(let header) = message.restore.kind, opened == nil {
                 try call.running.withLock { $0 = try departure.beginSubmission() }
-                return try await restore(
+                try await restore(
                     header, next: { try await messages.next()?.restore },
                     answer: { try await call.answers.send(SubmissionAnswer(told: $0)) })
+                return false
             }
-            guard !call.isComplete else { throw OperationError.badUsage("a submission continues after its end") }
+            guard !isComplete else { throw OperationError.badUsage("a submission continues after its end") }
             if deferral != nil, var (batch, header) = opened {
                 if header.batch.isEmpty { header.batch = batch.id.name }
                 batch = try await record(header, call, canList: false)
@@ -127,7 +126,7 @@ extension AdminService {
                 {
                     try await requireAccess(to: chunk.entries.filter { !$0.hasFailure }.map(\.source))
                 }
-                let flight = try await call.backpressure.begin()
+                let flight = try await call.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
                 let submission = try await call.intake?.receive(chunk) ?? 0
                 var answer = try await admissions.begin(
@@ -138,11 +137,12 @@ extension AdminService {
                 answer.told.batch = batch.id.name
                 try await call.answers.send(answer)
             case .end:
-                call.isComplete = true
+                isComplete = true
             case nil:
                 throw OperationError.badUsage("an empty submission message")
             }
         }
+        return isComplete
     }
 
     /// Finds or makes the batch of a submission, and records the submission there.
@@ -151,7 +151,7 @@ extension AdminService {
         defer { if header.recipe.live { call.running.withLock { $0 = nil } } }
         let batch: Batch = try await open(header)
         let intake = SubmissionIntake(admissions, batch: batch)
-        call.intake = intake
+        call.opened.set(intake)
         try await intake.open(header, canList: canList)
         return batch
     }
@@ -249,30 +249,16 @@ extension AdminService {
 /// What the tasks of one Submit call share.
 private final class SubmitCall: Sendable {
     let answers: BoundedChannel<SubmissionAnswer> = BoundedChannel(limit: Limits.submissionFlightCount)
-    let backpressure: SubmissionBackpressure
     let running: Mutex<Departure.RunningRequest?> = Mutex(nil)
-    private let state: Mutex<(intake: SubmissionIntake?, isComplete: Bool)> = Mutex((nil, false))
+    let opened = Latch<SubmissionIntake>()
 
-    init(_ loop: StepLoop) { backpressure = SubmissionBackpressure(loop) }
-
-    /// Nil before the header, and in a dry run.
-    var intake: SubmissionIntake? {
-        get { state.withLock { $0.intake } }
-        set { state.withLock { $0.intake = newValue } }
-    }
-
-    /// Whether the client has sent everything.
-    var isComplete: Bool {
-        get { state.withLock { $0.isComplete } }
-        set { state.withLock { $0.isComplete = newValue } }
-    }
-}
-
-/// Applies backpressure to one submission: stops reading its chunks while its window is full.
-private final class SubmissionBackpressure: Sendable {
     private let loop: StepLoop
+    /// Applies backpressure to the submission: its chunks are not read while this is full.
     private let window = Mutex(SubmissionWindow())
     private let answered = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+
+    /// Nil before the header, and in a dry run.
+    var intake: SubmissionIntake? { opened.value }
 
     init(_ loop: StepLoop) { self.loop = loop }
 
@@ -291,5 +277,9 @@ private final class SubmissionBackpressure: Sendable {
         answered.continuation.yield()
     }
 
-    func close() { answered.continuation.finish() }
+    /// Nobody takes answers any more.
+    func close() {
+        answers.close()
+        answered.continuation.finish()
+    }
 }

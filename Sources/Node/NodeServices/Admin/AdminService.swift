@@ -16,14 +16,12 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol, ClusterUser {
 
     /// Makes the services of a node around its engine.
     package init(_ engine: NodeEngine) throws(OperationError) {
-        drainControl = DrainControl(engine)
         do throws(LedgerError) {
-            let own = try NodeAnswers(engine, notices: CloudNotices(engine, drainControl: drainControl))
-            admissions = Admissions(sinks: BatchSinks(own))
+            admissions = Admissions(sinks: BatchSinks(try NodeAnswers(engine)))
         } catch {
             throw OperationError(ledger: error)
         }
-        drainControl.connect(sinks)
+        drainControl = DrainControl(admissions.sinks)
     }
 
     var questions: ClusterQuestions { sinks.questions }

@@ -25,11 +25,7 @@ struct ClusterChanges: Sendable {
     }
 
     private static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
-        do {
-            return try await reply.value()
-        } catch let error as LedgerError {
-            throw OperationError(error.message, hint: error.hint, code: "ledger")
-        }
+        try await reply.wait().mapError { OperationError($0.message, hint: $0.hint, code: "ledger") }.get()
     }
 
     // MARK: Jobs
@@ -52,11 +48,9 @@ struct ClusterChanges: Sendable {
     /// Returns when all are jobs.
     func admitAll(_ entries: [Submission]) async throws {
         for chunk in entries.chunked(by: Limits.submissionChunkCount) {
-            var tryCount = 0
-            while true {
+            for tryCount in 1... {
                 let admission = try await admission(of: chunk)
                 guard admission.unanswered > 0 else { break }
-                tryCount += 1
                 guard tryCount < Self.admissionTryCount else {
                     throw OperationError(
                         "no node confirmed "

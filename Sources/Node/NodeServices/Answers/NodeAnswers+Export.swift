@@ -100,7 +100,7 @@ extension NodeAnswers {
         var row = Ocr_V1_ExportRow(Self.line(record))
         if let result {
             row.result = Data(result.body)
-            if let name = recogniser(of: result) { row.node = name }
+            if let origin = ResultCodec.origin(of: result.body) { row.node = origin.name ?? nodeName(origin.node) }
         }
         return row
     }

@@ -23,27 +23,33 @@ extension NodeAnswers {
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
         let wanted: [BatchID] =
             request.hasBatch ? [try await batchID(of: request)] : try await batches(named: nil).map(\.id)
-        if let form = JobFormatter.Form(request.form) {
-            return try await listFormattedJobs(wanted, outcome, shards, request, form, write)
+        let keys = [UInt8](request.running)
+        let running = stride(from: 0, to: keys.count, by: 16).compactMap { Bits128(bytes: keys[$0...].prefix(16)) }
+        // Formatted lines come many in each message.
+        let formatter = JobFormatter.Form(request.form).map { JobFormatter($0, running: Set(running.map(JobKey.init))) }
+        let pageCount: Int = formatter == nil ? Limits.listingPageCount : Limits.formattedPageCount
+        @Sendable func page(
+            of batch: BatchID, after sequence: Int64, _ count: Int
+        ) async throws -> [(sequence: Int64, record: Record)] {
+            guard count > 0 else { return [] }
+            return try await reads.run {
+                try reader.records(
+                    batch: batch, outcome: outcome, afterSequence: sequence, limit: min(count, pageCount),
+                    shards: shards)
+            }
         }
         let origins = failingOrigins
-        var sent: UInt64 = 0
+        var left = request.limit == 0 ? Int.max : Int(clamping: request.limit)
         for batch in wanted {
-            var after: Int64 = 0
-            while true {
-                let start = after
-                let page = try await reads.run {
-                    try reader.records(
-                        batch: batch, outcome: outcome, afterSequence: start, limit: Limits.listingPageCount,
-                        shards: shards)
-                }
-                guard let last = page.last else { break }
-                after = last.sequence
-                for record in page.map(\.record) {
-                    if request.limit > 0, sent >= request.limit { return }
-                    try await write(Self.line(origins.explaining(record)))
-                    sent += 1
-                }
+            var current = try await page(of: batch, after: 0, left)
+            while let last = current.last?.sequence {
+                left -= current.count
+                // The next page is read while this one is formatted and sent.
+                let rest = left
+                async let next = page(of: batch, after: last, rest)
+                let records = current.map { origins.explaining($0.record) }
+                for message in formatter?.messages(records) ?? records.map(Self.line) { try await write(message) }
+                current = try await next
             }
         }
     }
@@ -74,40 +80,6 @@ extension NodeAnswers {
                 guard let entry = found.first, entry.sequence == position, entry.record.damage != nil else { continue }
                 try await write(Self.line(entry.record))
                 sent += 1
-            }
-        }
-    }
-
-    /// Streams jobs as formatted lines, many in each message.
-    private func listFormattedJobs(
-        _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
-        _ form: JobFormatter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
-    ) async throws {
-        let keys = [UInt8](request.running)
-        let running = stride(from: 0, to: keys.count, by: 16).compactMap { Bits128(bytes: keys[$0...].prefix(16)) }
-        let formatter = JobFormatter(form, running: Set(running.map(JobKey.init)))
-        @Sendable func page(
-            of batch: BatchID, after sequence: Int64, _ count: Int
-        ) async throws -> [(sequence: Int64, record: Record)] {
-            guard count > 0 else { return [] }
-            return try await reads.run {
-                try reader.records(
-                    batch: batch, outcome: outcome, afterSequence: sequence,
-                    limit: min(count, Limits.formattedPageCount), shards: shards)
-            }
-        }
-        let origins = failingOrigins
-        var left = request.limit == 0 ? Int.max : Int(clamping: request.limit)
-        for batch in batches {
-            var current = try await page(of: batch, after: 0, left)
-            while let last = current.last?.sequence {
-                left -= current.count
-                // The next page is read while this one is formatted and sent.
-                let rest = left
-                async let next = page(of: batch, after: last, rest)
-                let records = current.map { origins.explaining($0.record) }
-                for message in formatter.messages(records) { try await write(message) }
-                current = try await next
             }
         }
     }

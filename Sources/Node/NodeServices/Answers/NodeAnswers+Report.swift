@@ -172,7 +172,7 @@ extension NodeAnswers {
             node.costPerHour = MachineCost.dollars(cost.perHour)
             node.costSoFar = MachineCost.dollars(cost.spent)
         }
-        if let reused = engine.sources.deduplicator?.metrics.reused { node.reused = UInt64(reused) }
+        if let reused = engine.sources.deduplicator?.reusedCount { node.reused = UInt64(reused) }
         if let times = engine.slotTimes { node.waitingSeconds = Double(times.waitingNanoseconds) / 1e9 }
         if let share = engine.waiting.share { node.waitingShare = share }
         node.slots = engine.executor.reports().enumerated().map { index, report in

@@ -30,7 +30,8 @@ extension NodeAnswers {
 
     /// Recognises a job once more with this node's workers.
     func recogniseHere(_ question: RecogniseQuestion) async throws -> RecogniseReply {
-        switch try await verifyWorkers.recognise(question) {
+        let profile: Profile = question.batch.jobProfile
+        return switch try await verifyWorkers.work(on: question.specification, as: question.key, profile: profile) {
         case .recognised(let result), .recognisedFirstPart(let result, _):
             result.digest == question.knownDigest ? .equal : .other(result)
         case .failed(let failure): .failed(failure)

@@ -25,9 +25,9 @@ package struct NodeAnswers: Sendable {
     let searches = BlockingQueue("ledger-search")
     let ratings = BlockingQueue("ledger-confidence")
 
-    init(_ engine: NodeEngine, notices: CloudNotices) throws(LedgerError) {
+    init(_ engine: NodeEngine) throws(LedgerError) {
         self.engine = engine
-        self.notices = notices
+        notices = CloudNotices(engine)
         indexes = try LedgerIndexes(engine.reader, engine.facts)
         languages = InstalledLanguages(engine.options.workers, store: engine.workerNote.faults.store)
         watches = WatchSupervisor(engine)
@@ -112,17 +112,12 @@ extension NodeAnswers {
     /// The label of a node, as far as this one knows it.
     func nodeName(_ id: NodeID) -> String { engine.nodeName(id) }
 
-    /// The label of the node that recognised a job.
-    func recogniser(of result: StoredResult?) -> String? {
-        result.flatMap { ResultCodec.origin(of: $0.body) }.map { $0.name ?? nodeName($0.node) }
-    }
-
     /// Everything that this machine holds.
-    func ownRecords() async throws -> OutcomeCounts {
+    func ownRecords() async throws -> (jobs: Int, results: Int) {
         let totals = try await reads.run { try reader.totals() }
         var counts = OutcomeCounts()
         for entry in totals.batches where !entry.batch.isRemoved { counts += entry.counts }
-        return counts
+        return (counts.pending, counts.total - counts.pending)
     }
 
     /// Running watches by batch.

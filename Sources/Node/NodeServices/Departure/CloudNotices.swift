@@ -8,11 +8,10 @@ import Coordination
 import Logging
 import NodeEngine
 import NodeSupport
-import ServiceLifecycle
 import Synchronization
 
 /// Listens to the machine's cloud while the node runs.
-package final class CloudNotices: Service {
+package final class CloudNotices: Sendable {
     private struct State {
         /// What holds now, for people: an end, which is never taken back, and advice.
         var end: String?
@@ -21,19 +20,15 @@ package final class CloudNotices: Service {
 
     private let state = Mutex(State())
     private let engine: NodeEngine
-    private let drainControl: DrainControl
     private var logger: Logger { engine.logger }
 
-    init(_ engine: NodeEngine, drainControl: DrainControl) {
-        self.engine = engine
-        self.drainControl = drainControl
-    }
+    init(_ engine: NodeEngine) { self.engine = engine }
 
     /// "EC2 rebalance recommendation at 12:34:56"; nil when the cloud announces nothing.
     package var text: String? { state.withLock { $0.end ?? $0.caution } }
 
     /// Polls until the group stops it. On no cloud, nothing is asked of anybody.
-    package func run() async {
+    package func run(_ drainControl: DrainControl) async {
         guard let settings = engine.options.cloud else { return }
         let metadata = settings.metadata
         logger.info(
@@ -42,19 +37,20 @@ package final class CloudNotices: Service {
         let watch = NoticeWatch(settings.metadata, interval: settings.poll, seed: seed)
         let time = NoticeWatch.systemTime()
         await runUntilShutdown { [self] in
-            await watch.run(now: time) { await take($0, settings, at: time().instant) }
+            await watch.run(now: time) { await take($0, settings, drainControl, at: time().instant) }
         }
     }
 
-    private func take(_ change: NoticeChange, _ settings: CloudSettings, at now: Instant) async {
+    private func take(_ change: NoticeChange, _ settings: CloudSettings, _ control: DrainControl, at now: Instant) async
+    {
         switch change {
         case .ends(let notice):
             state.withLock { $0.end = notice.reason }
             let left = notice.deadline - now
             logger.notice("\(notice.reason): the machine has \(Int(left.inSeconds)) s")
             // A machine that is taken away does not come back with its data.
-            if engine.departure.mode == .restart { _ = drainControl.cancel() }
-            await drainControl.begin(
+            if engine.departure.mode == .restart { _ = control.cancel() }
+            await control.begin(
                 DrainParameters(
                     deadline: settings.deadline(within: left), endsAtDeadline: true, isFinal: true,
                     reason: notice.reason))

@@ -16,7 +16,7 @@ import Synchronization
 import Wire
 
 /// Begins drains of one node and calls them off.
-package final class DrainControl: Sendable {
+package final class DrainControl: ClusterUser {
     /// Files that nobody took are offered again after this, for at least so long. A peer tells whether it has room
     /// only when asked.
     private static let spoolPause = Duration.seconds(1)
@@ -31,23 +31,21 @@ package final class DrainControl: Sendable {
     /// How long the nodes of a cluster that is about to stop refuse new work. It outlasts a survey with a silent node.
     static let refusalTime: Duration = RemoteNode.silence * 2
 
-    private let engine: NodeEngine
+    private let sinks: BatchSinks
+    var questions: ClusterQuestions { sinks.questions }
+    private var engine: NodeEngine { own.engine }
     var departure: Departure { engine.departure }
     package let idle: IdleExit
     private let departureState = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
         (DeparturePurpose(), nil))
-    /// Made after this value.
-    private let sinks: Mutex<BatchSinks?> = Mutex(nil)
     /// See `LocalSinks.unshared`; as of the latest pass over the files.
     private let sinkProblem: Mutex<String?> = Mutex(nil)
     private let folderCheck: Mutex<Task<Finding, Never>?> = Mutex(nil)
 
-    init(_ engine: NodeEngine) {
-        self.engine = engine
-        idle = IdleExit(engine)
+    init(_ sinks: BatchSinks) {
+        self.sinks = sinks
+        idle = IdleExit(sinks.own.engine)
     }
-
-    func connect(_ sinks: BatchSinks) { self.sinks.withLock { $0 = sinks } }
 
     /// Of the departure under way.
     package var purpose: DeparturePurpose { departureState.withLock { $0.purpose } }
@@ -118,10 +116,10 @@ package final class DrainControl: Sendable {
             ) {
                 [departure] in departure.note($0, of: pass)
             }
-            last.models = await sinks.withLock { $0 }?.models.departure(copies: true) ?? .modelsUnchecked
-            if !purpose.stopsCluster, let questions = sinks.withLock({ $0?.questions }) {
+            last.models = await sinks.models.departure(copies: true)
+            if !purpose.stopsCluster {
                 let problem: String?
-                do { problem = try await LocalSinks(questions).unshared() } catch { problem = "\(error)" }
+                do { problem = try await LocalSinks.unshared(questions) } catch { problem = "\(error)" }
                 sinkProblem.withLock { $0 = problem }
             }
             if last.finding.state == .proved, last.models.state == .proved { await recordLastScans() }
@@ -137,11 +135,11 @@ package final class DrainControl: Sendable {
 
     /// If this fails, stopping a watch of this node later interrupts it.
     private func recordLastScans() async {
-        guard !purpose.stopsCluster, departure.progress?.phase == .safe, departure.requestCount == 0,
-            let own = sinks.withLock({ $0 })?.own
-        else { return }
+        guard !purpose.stopsCluster, departure.progress?.phase == .safe, departure.requestCount == 0 else { return }
         let timeout: Duration = .seconds(departure.remainingSeconds ?? 0) / 2
-        _ = try? await withTimeout(max(timeout, Self.spoolPause)) { try await own.watches.recordLastScans(own) }
+        _ = try? await withTimeout(max(timeout, Self.spoolPause)) { [own] in
+            try await own.watches.recordLastScans(own)
+        }
     }
 
     /// Counts the files that are still needed and that no other node has or can read. Copies nothing.
@@ -154,14 +152,14 @@ package final class DrainControl: Sendable {
 
     /// Whether other nodes have this node's adapted models. Copies nothing.
     func checkModels(within timeout: Duration) async -> Finding {
-        guard let models = sinks.withLock({ $0?.models }) else { return .modelsUnchecked }
-        return (try? await withTimeout(timeout) { await models.departure(copies: false) }) ?? .modelsUnchecked
+        (try? await withTimeout(timeout) { [models = sinks.models] in await models.departure(copies: false) })
+            ?? .modelsUnchecked
     }
 
     /// The batches that are proven to need no source file; none if the cluster does not answer.
     @Sendable private func finishedBatches() async -> Set<BatchID> {
-        guard let questions = sinks.withLock({ $0?.questions }), let survey = try? await questions.survey(),
-            survey.choice.inherited.isEmpty, let batches = try? await questions.own.batches(named: nil)
+        guard let survey = try? await questions.survey(), survey.choice.inherited.isEmpty,
+            let batches = try? await own.batches(named: nil)
         else { return [] }
         // `retry` and the export of a PDF read the files of a batch that has ended.
         let open: [BatchID] = batches.filter {
@@ -180,18 +178,17 @@ package final class DrainControl: Sendable {
 
     /// Whether the machine may be terminated now that its node has stopped. What the drain has not established is
     /// checked once more.
-    func verdict(_ own: NodeAnswers) async -> Verdict {
+    func verdict() async -> Verdict {
         var evidence: NodeEvidence = departure.evidence
         evidence.purpose = purpose
         if NodeClaim(evidence).records.state != .proved {
             evidence.membership = await own.membership()
-            evidence.holdings = try? await withTimeout(Self.evidenceTimeout) { try await own.holdings() }
-            let counts: OutcomeCounts? = try? await withTimeout(Self.evidenceTimeout) { try await own.ownRecords() }
-            evidence.unconfirmed = counts.map { ($0.pending, $0.total - $0.pending) }
+            evidence.holdings = try? await withTimeout(Self.evidenceTimeout) { [own] in try await own.holdings() }
+            evidence.unconfirmed = try? await withTimeout(Self.evidenceTimeout) { [own] in try await own.ownRecords() }
         }
         if departure.mode == .leave, !evidence.purpose.endsFleet {
             evidence.sinkProblem = sinkProblem.withLock { $0 }
-            evidence.folders = await verifyFolders(own)
+            evidence.folders = await verifyFolders()
         }
         let claim = NodeClaim(evidence)
         if claim.records.state == .proved, claim.originals.state == .unknown, evidence.files.uncounted != nil {
@@ -205,7 +202,7 @@ package final class DrainControl: Sendable {
     }
 
     /// Whether the watches of this node's folders have submitted every file. Scans them once, within the drain's deadline.
-    func verifyFolders(_ own: NodeAnswers) async -> Finding {
+    func verifyFolders() async -> Finding {
         let timeout: Duration = max(Self.evidenceTimeout, .seconds(departure.remainingSeconds ?? 0))
         let check: Task<Finding, Never> = folderCheck.withLock { check in
             let started: Task<Finding, Never> = check ?? Task { await own.watches.verifyFolders(within: timeout) }

@@ -22,14 +22,14 @@ package enum ExitVerdict: Hashable, Sendable {
     /// It was to exit for lack of work, but its machine may still be needed, for this reason.
     case notIdle(String)
 
-    package init(_ control: DrainControl, _ own: NodeAnswers) async {
+    package init(_ control: DrainControl) async {
         let departure = control.departure
         let isIdle: Bool = control.purpose.isIdle
         guard isIdle || departure.mode == .leave && departure.end != .stopped else {
             self = .stopped(kept: departure.leftBehind)
             return
         }
-        let verdict: Verdict = await control.verdict(own)
+        let verdict: Verdict = await control.verdict()
         if let success = verdict.success, control.purpose.isStalled {
             self = .stalled(departure.reason, success)
         } else if let success = verdict.success {

@@ -5,21 +5,17 @@ import Membership
 import NodeCore
 import NodeSupport
 import enum Submission.FolderFacts
-import SwiftProtobuf
 import SystemSupport
 import Wire
 
-struct LocalSinks: Sendable {
+enum LocalSinks {
     /// For the disk.
     private static let timeout: Duration = .seconds(3)
     /// A ledger that is handing over its records is slow to answer.
     private static let ledgerTimeout: Duration = .seconds(20)
 
-    private let questions: ClusterQuestions
-    private var folders: [(batch: BatchID, path: String)] = []
-
-    init(_ questions: ClusterQuestions) async throws {
-        self.questions = questions
+    /// Names a folder that the remaining nodes have been asked for in vain; nil if there is none.
+    static func unshared(_ questions: ClusterQuestions) async throws -> String? {
         let batches: [Batch]? = try await withTimeout(Self.ledgerTimeout) {
             try await questions.own.batches(named: nil)
         }
@@ -33,15 +29,11 @@ struct LocalSinks: Sendable {
                     (try? Files.names(in: path))?.isEmpty == false && !FolderFacts.isOnNetwork(Array(path.utf8))
                 }
             }
-            if isLocal == true { folders.append((batch.id, path)) }
-        }
-    }
-
-    /// Names a folder that the remaining nodes have been asked for in vain; nil if there is none.
-    func unshared() async -> String? {
-        let peers: [RemoteNode] = await questions.otherNodes().filter { $0.member.facts.serviceState == .serving }
-        for (batch, path) in folders where await Self.isVisible(batch, to: peers) == false {
-            return "the sink \(path) is on this machine, and no remaining node can read it"
+            guard isLocal == true else { continue }
+            let peers: [RemoteNode] = await questions.otherNodes().filter { $0.member.facts.serviceState == .serving }
+            if await isVisible(batch.id, to: peers) == false {
+                return "the sink \(path) is on this machine, and no remaining node can read it"
+            }
         }
         return nil
     }
@@ -69,17 +61,7 @@ struct LocalSinks: Sendable {
 
     /// Nil if there is nobody to ask.
     private static func isVisible(_ batch: BatchID, to peers: [RemoteNode]) async -> Bool? {
-        let request: Ocr_V1_CheckSinkRequest = .with {
-            ($0.batch, $0.generation, $0.check) = (batch.name, batch.generation, SinkCheck.locate.rawValue)
-        }
-        return await withTaskGroup(of: Finding?.self) { group in
-            for peer in peers {
-                group.addTask { try? await peer.ask(PeerMethod.CheckSink.self, request, timeout: ledgerTimeout).value }
-            }
-            defer { group.cancelAll() }
-            for await finding in group where finding?.state == .proved { return true }
-            return peers.isEmpty ? nil : false
-        }
+        peers.isEmpty ? nil : (try? await peers.locateSink(of: batch, timeout: ledgerTimeout)) != nil
     }
 
     static func refusal(_ problem: String) -> OperationError {

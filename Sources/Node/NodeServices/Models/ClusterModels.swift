@@ -102,8 +102,7 @@ package final class ClusterModels: ClusterUser {
 
     /// A peer that fails is skipped: the caller reports the model as missing.
     private func find(_ model: AdaptedModel, _ holder: NodeID?, _ sink: (any SinkStorage)?) async throws -> ModelFile? {
-        if let file = await stored(model) { return file }
-        if let file = await installed(model) { return file }
+        if let file = await local(model) { return file }
         // In random order, so that the nodes which have fetched it serve the others.
         var peers = await questions.otherNodes().shuffled()
         if let index = peers.firstIndex(where: { $0.member.identity.id == holder }) { peers.swapAt(0, index) }
@@ -135,9 +134,11 @@ package final class ClusterModels: ClusterUser {
 
     private func stored(_ model: AdaptedModel) async -> ModelFile? { await disk.run { self.store.read(model) } }
 
-    private func installed(_ model: AdaptedModel) async -> ModelFile? {
+    /// From the store, or else from the models that are installed on this machine.
+    private func local(_ model: AdaptedModel) async -> ModelFile? {
         await disk.run { [store] in
-            [model.name, model.description].compactMap { try? store.installed($0) }.first { $0.model == model }
+            store.read(model)
+                ?? [model.name, model.description].compactMap { try? store.installed($0) }.first { $0.model == model }
         }
     }
 
@@ -204,10 +205,7 @@ package final class ClusterModels: ClusterUser {
 
     /// Answers `ReadModel`. It asks nobody else, so requests cannot go round in circles.
     func chunks(for request: Ocr_V1_ModelRequest) async throws -> [Ocr_V1_ModelChunk] {
-        if let model = AdaptedModel(request.model) {
-            if let file = await stored(model) { return file.chunks }
-            if let file = await installed(model) { return file.chunks }
-        }
+        if let model = AdaptedModel(request.model), let file = await local(model) { return file.chunks }
         throw OperationError.notFound("node \(facts.name) does not have this model")
     }
 

@@ -94,14 +94,7 @@ extension ClusterQuestions {
             part.shards = shards.words
             if request.hasBelowConfidence {
                 part.threshold = request.threshold
-                try await listCurrent(part, on: node) { line in
-                    try await send(line)
-                    try await pacer.pass(weight: Self.lineByteCount)
-                    sent.add(1)
-                }
-                continue
-            }
-            if running.count <= Limits.heldJobCount {
+            } else if running.count <= Limits.heldJobCount {
                 // More do not go into a message: then each job comes by itself.
                 part.form = request.form
                 part.running = Data(running.flatMap(\.bits.bytes))
@@ -120,7 +113,7 @@ extension ClusterQuestions {
                 try await pacer.pass(weight: Self.lineByteCount)
                 sent.add(1)
             }
-            if wantsDamaged {
+            if wantsDamaged || request.hasBelowConfidence {
                 try await listCurrent(part, on: node, write)
             } else {
                 try await list(part, on: node, write)

@@ -125,10 +125,7 @@ extension ClusterQuestions {
         let passedOver = survey.passedOver
         for (id, report) in reports where !report.shortShards.isEmpty {
             var own: [BatchID: BatchAccount] = [:]
-            for batch in report.batchReports {
-                own[BatchID(name: batch.name, generation: batch.generation)] = batch.account.account(
-                    layout: facts.layout)
-            }
+            for batch in report.batchReports { own[batch.id] = batch.account.account(layout: facts.layout) }
             accounts[id] = ClusterAudit.Report(
                 accounts: own, isWritable: report.node.ledger.isEmpty && !passedOver.contains(id))
         }

@@ -131,16 +131,25 @@ package struct ClusterSurvey: Sendable {
     fileprivate mutating func noteSinkProblems() {
         let reports = nodes.values.sorted { $0.node.name < $1.node.name }
         for report in reports {
-            for batch in report.batchReports where !batch.sinkTrouble.isEmpty {
-                let id = BatchID(name: batch.name, generation: batch.generation)
-                if sinkProblems[id] == nil { sinkProblems[id] = "node \(report.node.name): \(batch.sinkTrouble)" }
+            for batch in report.batchReports where !batch.sinkTrouble.isEmpty && sinkProblems[batch.id] == nil {
+                sinkProblems[batch.id] = "node \(report.node.name): \(batch.sinkTrouble)"
             }
         }
     }
 
-    mutating func add(_ reports: [Ocr_V1_ReportBatch], countsOnly: Bool) {
+    /// Adds the jobs that a node runs or owes to others, whatever their shards.
+    fileprivate mutating func addActivity(_ reports: [Ocr_V1_ReportBatch]) {
         for report in reports {
-            let id = BatchID(name: report.name, generation: report.generation)
+            counts[report.id] = counts[report.id] ?? OutcomeCounts()
+            running[report.id, default: 0] += Int(clamping: report.counts.running)
+            owed[report.id, default: 0] += Int(clamping: report.owed)
+        }
+    }
+
+    /// Adds the jobs of the shards for which a node answers.
+    fileprivate mutating func addJobs(_ reports: [Ocr_V1_ReportBatch]) {
+        for report in reports {
+            let id: BatchID = report.id
             var own = OutcomeCounts()
             own.pending = Int(clamping: report.counts.pending)
             own.failed = Int(clamping: report.counts.failed)
@@ -161,9 +170,6 @@ package struct ClusterSurvey: Sendable {
             accuracies[id, default: (0, 0)].count += Double(report.ratedPages)
             accuracies[id, default: (0, 0)].sum += Double(report.accuracySum) / 1_000
             otherLanguagePages[id, default: 0] &+= report.otherLanguagePages
-            guard !countsOnly else { continue }
-            running[id, default: 0] += Int(clamping: report.counts.running)
-            owed[id, default: 0] += Int(clamping: report.owed)
         }
     }
 }
@@ -231,23 +237,11 @@ extension ClusterQuestions {
                 of: present.filter { changed[$0.identity.id] != nil }, survey.choice,
                 withOwn: changed[facts.id] != nil)
         for (id, report) in asked.sorted(by: { $0.key < $1.key }) {
+            survey.addActivity(report.batchReports)
             let isSame = survey.choice.byNode[id, default: none] == guess.byNode[id, default: none]
-            if isSame {
-                survey.add(report.batchReports, countsOnly: false)
-                continue
-            }
-            // Its counts of running and owed jobs still apply.
-            var rest = report.batchReports
-            for index in rest.indices {
-                rest[index].counts.clearOutcomes()
-                rest[index].unsunk = 0
-                rest[index].clearPoorPages()
-            }
-            survey.add(rest, countsOnly: false)
-            guard survey.choice.byNode[id] != nil else { continue }
-            if let second = again[id] {
-                survey.add(second.batchReports, countsOnly: true)
-            } else {
+            if let current = isSame ? report : again[id] {
+                survey.addJobs(current.batchReports)
+            } else if survey.choice.byNode[id] != nil {
                 survey.choice.lose(id)
             }
         }
@@ -299,8 +293,6 @@ extension ClusterQuestions {
     }
 }
 
-extension Ocr_V1_BatchStatus {
-    fileprivate mutating func clearOutcomes() {
-        (pending, done, failed, cancelled, total, damaged) = (0, 0, 0, 0, 0, 0)
-    }
+extension Ocr_V1_ReportBatch {
+    var id: BatchID { BatchID(name: name, generation: generation) }
 }

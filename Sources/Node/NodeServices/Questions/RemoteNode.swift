@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Membership
+import NodeCore
 import NodeEngine
 import Synchronization
 import Transport
@@ -42,6 +43,12 @@ struct RemoteNode: Sendable {
         try await ask(PeerMethod.LookUp.self, Ocr_V1_PeerLookUpRequest(keys, withResult: withResult)).jobs
     }
 
+    func checkSink(of batch: BatchID, _ check: SinkCheck, timeout: Duration) async throws -> Ocr_V1_FindingMessage {
+        var request = Ocr_V1_CheckSinkRequest()
+        (request.batch, request.generation, request.check) = (batch.name, batch.generation, check.rawValue)
+        return try await ask(PeerMethod.CheckSink.self, request, timeout: timeout)
+    }
+
     /// Its next jobs of a sample.
     func sample(_ request: Ocr_V1_PeerSampleRequest, timeout: Duration) async throws -> SamplePage {
         let response = try await ask(PeerMethod.SampleShards.self, request, timeout: timeout)
@@ -68,6 +75,28 @@ struct RemoteNode: Sendable {
             if let answer = failure.answer { throw answer }
             throw OperationError(
                 "node \(name): \(failure.message)", hint: "see `node status`", code: "node-unreachable")
+        }
+    }
+}
+
+extension [RemoteNode] {
+    /// The first of these nodes to confirm that it can read the sink of a batch; nil if all deny it.
+    func locateSink(of batch: BatchID, timeout: Duration) async throws -> (peer: RemoteNode, finding: Finding)? {
+        try await withThrowingTaskGroup(of: (RemoteNode, Finding).self) { group in
+            for peer in self {
+                group.addTask { (peer, try await peer.checkSink(of: batch, .locate, timeout: timeout).value) }
+            }
+            defer { group.cancelAll() }
+            var failure: (any Error)?
+            while let result = await group.nextResult() {
+                switch result {
+                case .success(let (peer, finding)): if finding.state == .proved { return (peer, finding) }
+                case .failure(let error): failure = error
+                }
+            }
+            // The peer that did not answer may be the one that has the mount.
+            if let failure { throw failure }
+            return nil
         }
     }
 }

@@ -198,9 +198,7 @@ extension Record {
     /// What a journal needs of a job that is not done; nil for a job of another batch.
     fileprivate init?(command detail: Ocr_V1_JobDetail, key: JobKey, in batch: BatchID) {
         let (line, specification) = (detail.line, JobSpecification(detail, batch: batch))
-        guard let outcome = Outcome(name: line.outcome),
-            key == JobKeys.key(batch: batch, source: specification.source, pages: specification.pages)
-        else { return nil }
+        guard let outcome = Outcome(name: line.outcome), key == specification.key else { return nil }
         self.init(key: key, specification: specification, epoch: line.epoch, outcome: outcome)
         if outcome == .cancelled, let code = Failure.Code(name: line.failure.code) {
             lastFailure = AttemptFailure(attempt: 0, failure: Failure(code, line.failure.detail))

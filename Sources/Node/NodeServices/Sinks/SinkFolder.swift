@@ -11,8 +11,6 @@ struct SinkFolder: SinkStorage {
     let path: String
     private let queue = BlockingQueue("sink")
 
-    init(path: String) { self.path = path }
-
     var text: String { path }
 
     private static func error(_ what: String, _ code: CInt = errno) -> SinkError {
@@ -244,11 +242,7 @@ struct SinkFolder: SinkStorage {
             let parent = Self.parent(of: path)
             try Self.requireParent(of: path)
             if mkdir(path, 0o777) == 0 {
-                let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-                if descriptor >= 0 {
-                    Self.adoptMode(of: parent, descriptor, 0o777)
-                    close(descriptor)
-                }
+                try? Self.withFolder(Array(path.utf8)) { Self.adoptMode(of: parent, $0.rawValue, 0o777) }
                 try Self.synchronise(parent)
             } else if errno != EEXIST {
                 throw Self.error("\(path) cannot be created")

@@ -251,32 +251,9 @@ struct SinkShell: ClusterUser {
     private func delegate(_ check: SinkCheck) async throws -> Finding? {
         let others: [RemoteNode] = await questions.otherNodes().shuffled()
         let peers: [RemoteNode] = storage is SinkFolder ? others : Array(others.prefix(Self.delegateCount))
-        let found: (peer: RemoteNode, finding: Finding)? = try await withThrowingTaskGroup(
-            of: (RemoteNode, Finding).self
-        ) { group in
-            for peer in peers {
-                group.addTask { (peer, try await ask(peer, .locate, timeout: RemoteNode.defaultTimeout)) }
-            }
-            defer { group.cancelAll() }
-            var failure: (any Error)?
-            while let result = await group.nextResult() {
-                switch result {
-                case .success(let (peer, finding)): if finding.state == .proved { return (peer, finding) }
-                case .failure(let error): failure = error
-                }
-            }
-            // The peer that did not answer may be the one that has the mount.
-            if let failure { throw failure }
-            return nil
-        }
+        let found = try await peers.locateSink(of: id, timeout: RemoteNode.defaultTimeout)
         guard let found, check != .locate else { return found?.finding }
-        return try await ask(found.peer, check, timeout: Self.delegationTimeout)
-    }
-
-    private func ask(_ peer: RemoteNode, _ check: SinkCheck, timeout: Duration) async throws -> Finding {
-        var request = Ocr_V1_CheckSinkRequest()
-        (request.batch, request.generation, request.check) = (id.name, id.generation, check.rawValue)
-        let reply = try await peer.ask(PeerMethod.CheckSink.self, request, timeout: timeout)
+        let reply = try await found.peer.checkSink(of: id, check, timeout: Self.delegationTimeout)
         if let proved = SinkInventory.decoded(Array(reply.sinkInventory)) {
             sinks.keeper.remember(id) { $0.exported = proved }
         }

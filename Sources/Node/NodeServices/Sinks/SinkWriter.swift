@@ -24,7 +24,6 @@ package final class SinkWriter: Sendable {
         var planner: DeliveryPlanner
         var running: [DeliveryPlanner.DeliveryTask: Task<Void, Never>] = [:]
         var task: Task<Void, Never>?
-        var nextNumber = 1
         /// No more writes begin by themselves.
         var isStopped = false
         /// When the last flush is given up; set by the first.
@@ -48,6 +47,7 @@ package final class SinkWriter: Sendable {
     var loop: StepLoop { engine.loop }
     var reader: LedgerReader { engine.reader }
     private let session: String
+    private let segmentCount = Atomic<Int>(0)
     let queue = BlockingQueue("sink-segments")
     private let state: Mutex<State>
     /// Why this node's latest check of a sink has failed in a way that no repair follows. It is reported like a problem of
@@ -204,11 +204,7 @@ package final class SinkWriter: Sendable {
     }
 
     func nextSegmentStem() -> String {
-        let number = state.withLock { state in
-            defer { state.nextNumber += 1 }
-            return state.nextNumber
-        }
-        let digits = String(number)
+        let digits = String(segmentCount.add(1, ordering: .relaxed).newValue)
         return "\(session)-\(String(repeating: "0", count: max(0, 6 - digits.count)))\(digits)"
     }
 

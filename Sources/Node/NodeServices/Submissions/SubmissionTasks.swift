@@ -29,17 +29,12 @@ final class SubmissionTasks: Sendable {
         let number: UInt32
     }
 
-    private struct Running {
-        let run: UInt32
-        let task: Task<Void, Never>
-    }
-
     private struct Follower {
         weak var value: ListingFollower?
     }
 
     private struct State {
-        var running: [Key: Running] = [:]
+        var running: [Run: Task<Void, Never>] = [:]
         /// The tasks whose owner is gone, and those of this node that have ended without closing their records.
         var orphans = Duties<Key>(.orphaned)
         var restarts = Duties<Run>(.orphaned)
@@ -99,8 +94,8 @@ final class SubmissionTasks: Sendable {
     func stop() {
         let tasks = state.withLock { state in
             state.isStopped = true
-            defer { state.running = [:] }
-            return state.running.values.map(\.task) + [state.audit, state.supervision].compactMap(\.self)
+            return Array(exchange(&state.running, with: [:]).values)
+                + [state.audit, state.supervision].compactMap(\.self)
         }
         for task in tasks { task.cancel() }
     }
@@ -175,20 +170,21 @@ final class SubmissionTasks: Sendable {
         let now: Instant = loop.now
         let claims = state.withLock { state -> [(Key, SubmissionRecord)] in
             guard !state.isStopped else { return [] }
-            for (key, running) in state.running where records[key]?.owner != node || records[key]?.run != running.run {
-                running.task.cancel()
-                state.running[key] = nil
+            for run in state.running.keys where records[run.key]?.owner != node || records[run.key]?.run != run.number {
+                state.running.removeValue(forKey: run)?.cancel()
             }
             let orphaned = records.filter { !serving.contains($0.value.owner) }
             state.orphans.keep { orphaned[$0] != nil }
             state.restarts.keep { records[$0.key]?.run == $0.number }
             state.isWaiting = !orphaned.isEmpty
-            for (key, record) in records where record.owner == node && state.running[key] == nil {
-                guard state.restarts.isTurn(Run(key: key, number: record.run), at: now) else {
+            for (key, record) in records where record.owner == node {
+                let turn = Run(key: key, number: record.run)
+                guard state.running[turn] == nil else { continue }
+                guard state.restarts.isTurn(turn, at: now) else {
                     state.isWaiting = true
                     continue
                 }
-                state.running[key] = Running(run: record.run, task: Task { await run(record, key, admissions) })
+                state.running[turn] = Task { await run(record, key, admissions) }
             }
             return orphaned.compactMap { key, record in
                 let rank: Int = DutyPolicy.rank(of: node, for: key.id, among: serving) ?? 0
@@ -227,7 +223,7 @@ final class SubmissionTasks: Sendable {
         let now: Instant = loop.now
         state.withLock { state in
             guard !Task.isCancelled else { return }
-            state.running[key] = nil
+            state.running[Run(key: key, number: record.run)] = nil
             // If it has closed its record, the duty is forgotten.
             state.restarts.fail(Run(key: key, number: record.run), at: now)
         }

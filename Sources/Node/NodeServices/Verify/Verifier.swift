@@ -1,6 +1,7 @@
 // The nodes that recognise jobs again, and how many each is given at once.
 
 import ClusterModel
+import NodeSupport
 import Synchronization
 import Wire
 
@@ -37,16 +38,15 @@ extension Ocr_V1_NodeStatus {
 /// Whoever may ask one of some nodes waits until the first of them has room.
 final class VerifierPermits: Sendable {
     private struct Waiter {
-        let number: UInt64
         let candidates: [Verifier]
-        let continuation: CheckedContinuation<Verifier?, Never>
+        /// Set by whoever removes the waiter; to nil if it is cancelled.
+        let permit = Latch<Verifier?>()
     }
 
     private struct State {
         var free: [NodeID: Int]
         /// By age.
         var waiters: [Waiter] = []
-        var waiterCount: UInt64 = 0
     }
 
     private let state: Mutex<State>
@@ -67,30 +67,21 @@ final class VerifierPermits: Sendable {
     }
 
     private func take(_ candidates: [Verifier]) async throws -> Verifier {
-        let number = state.withLock { state in
-            state.waiterCount += 1
-            return state.waiterCount
+        try Task.checkCancellation()
+        let waiter = Waiter(candidates: candidates)
+        state.withLock { state in
+            let freest = candidates.max { (state.free[$0.id] ?? 0) < (state.free[$1.id] ?? 0) }
+            guard let freest, let free = state.free[freest.id], free > 0 else { return state.waiters.append(waiter) }
+            state.free[freest.id] = free - 1
+            waiter.permit.set(freest)
         }
-        let verifier = await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                let answer = state.withLock { state -> Verifier?? in
-                    // If it is cancelled later than here, the handler finds the waiter.
-                    if Task.isCancelled { return .some(nil) }
-                    let freest = candidates.max { (state.free[$0.id] ?? 0) < (state.free[$1.id] ?? 0) }
-                    if let freest, let free = state.free[freest.id], free > 0 {
-                        state.free[freest.id] = free - 1
-                        return .some(freest)
-                    }
-                    state.waiters.append(Waiter(number: number, candidates: candidates, continuation: continuation))
-                    return nil
-                }
-                if let answer { continuation.resume(returning: answer) }
-            }
+        let verifier: Verifier? = await withTaskCancellationHandler {
+            await waiter.permit.wait()
         } onCancel: {
-            let waiter = state.withLock { state in
-                state.waiters.firstIndex { $0.number == number }.map { state.waiters.remove(at: $0) }
+            let removed: Waiter? = state.withLock { state in
+                state.waiters.firstIndex { $0.permit === waiter.permit }.map { state.waiters.remove(at: $0) }
             }
-            waiter?.continuation.resume(returning: nil)
+            removed?.permit.set(nil)
         }
         guard let verifier else { throw CancellationError() }
         return verifier
@@ -105,6 +96,6 @@ final class VerifierPermits: Sendable {
             }
             return state.waiters.remove(at: first)
         }
-        waiter?.continuation.resume(returning: verifier)
+        waiter?.permit.set(verifier)
     }
 }

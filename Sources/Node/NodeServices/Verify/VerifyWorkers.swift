@@ -61,11 +61,6 @@ package final class VerifyWorkers: Sendable {
     /// Recognises a job's source, whatever result there is of it. A cancelled task gives it up.
     ///
     /// Throws `OperationError` when there is no room, or the node stops.
-    func recognise(_ question: RecogniseQuestion) async throws -> WorkOutcome {
-        try await work(on: question.specification, as: question.key, profile: question.batch.jobProfile)
-    }
-
-    /// The same of a job that is given in parts.
     package func work(on specification: JobSpecification, as key: JobKey, profile: Profile) async throws -> WorkOutcome
     {
         try Task.checkCancellation()
@@ -121,10 +116,8 @@ package final class VerifyWorkers: Sendable {
         }
         guard let last else { return }
         stopping.asyncAfter(deadline: .now() + idleTime) { [self] in
-            let idle = state.withLock { state -> SampleWorkers? in
-                guard state.callCount == 0, state.totalCount == last else { return nil }
-                defer { state.workers = nil }
-                return state.workers
+            let idle = state.withLock { state in
+                state.callCount == 0 && state.totalCount == last ? state.workers.take() : nil
             }
             idle?.stop()
         }
@@ -134,8 +127,7 @@ package final class VerifyWorkers: Sendable {
     package func stop() {
         let workers = state.withLock { state in
             state.isStopped = true
-            defer { state.workers = nil }
-            return state.workers
+            return state.workers.take()
         }
         stopping.sync { workers?.stop() }
     }

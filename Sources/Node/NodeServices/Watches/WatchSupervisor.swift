@@ -234,8 +234,7 @@ package final class WatchSupervisor: Sendable {
         } catch {
             let isNew = state.withLock { state in
                 state.starts.fail(watch.id, at: now)
-                defer { state.failures[watch.id] = error.description }
-                return state.failures[watch.id] != error.description
+                return state.failures.updateValue(error.description, forKey: watch.id) != error.description
             }
             if isNew {
                 logger.warning(

@@ -40,9 +40,7 @@ package final class NodeLog: @unchecked Sendable {
     package func flush(lastWords: String? = nil) {
         if let lastWords { append(lastWords + "\n", isLast: true) }
         let deadline = ContinuousClock.now + Self.flushTimeout
-        condition.lock()
-        while isWriting || !buffer.isEmpty, condition.wait(until: deadline) {}
-        condition.unlock()
+        condition.withLock { while isWriting || !buffer.isEmpty, condition.wait(until: deadline) {} }
     }
 
     private func logger(_ take: @escaping @Sendable (String) -> Void) -> Logger {

@@ -65,8 +65,8 @@ package struct MachineShare: Hashable, Sendable {
             cores = max(1, Int(quota.rounded(.up)))
             limits.append("quota: \(text(quota)) cores")
         }
-        let machine = KernelText.value("MemTotal", in: KernelText.read(root + "/proc/meminfo"))
-            .flatMap { Int($0.prefix { $0.isNumber }) }.map { $0 << 10 }
+        let total = KernelText.read(root + "/proc/meminfo")?.split(separator: "\n").first { $0.hasPrefix("MemTotal:") }
+        let machine: Int? = total?.split(whereSeparator: \.isWhitespace).compactMap { Int($0) }.first.map { $0 << 10 }
         let limit = groups.memoryByteCount.flatMap { $0 < machine ?? .max ? $0 : nil }
         if let limit { limits.append("memory limit: \(limit >> 20) MiB") }
         return MachineShare(
@@ -75,10 +75,8 @@ package struct MachineShare: Hashable, Sendable {
     }
 
     private static func text(_ cores: Double) -> String {
-        let hundredths = Int((cores * 100).rounded())
-        guard hundredths % 100 != 0 else { return "\(hundredths / 100)" }
-        let digits = hundredths % 10 == 0 ? "\(hundredths % 100 / 10)" : String("0\(hundredths % 100)".suffix(2))
-        return "\(hundredths / 100).\(digits)"
+        let rounded: Double = (cores * 100).rounded() / 100
+        return Int(exactly: rounded).map { "\($0)" } ?? "\(rounded)"
     }
 
     /// Elements of "0-3,8,10-11"; nil for what is no such list.
@@ -181,12 +179,6 @@ private enum KernelText {
 
     static func number(_ path: String) -> Int? {
         read(path).flatMap { Int($0.prefix { !$0.isWhitespace }) }
-    }
-
-    /// What stands behind "NAME:" in a text of such lines.
-    static func value(_ name: String, in text: String?) -> String? {
-        let line = text?.split(separator: "\n").first { $0.hasPrefix(name + ":") }
-        return line.map { String($0.dropFirst(name.count + 1).drop(while: \.isWhitespace)) }
     }
 
     /// Blanks and the like stand in lists of mounts as "\040".
