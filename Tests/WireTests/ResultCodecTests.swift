@@ -129,6 +129,17 @@ import Wire
         #expect(try ResultCodec.decode(message.serializedBytes()) == Self.result)
     }
 
+    @Test func `a text that is not UTF-8 is refused`() throws {
+        let message = try Ocr_V1_ResultMessage(serializedBytes: ResultCodec.encode(Self.result).body)
+        var (page, reading) = (message, message)
+        page.pages[0].text.append(0xFF)
+        reading.pages[0].notes.secondReading.otherText = Data([0xC3])
+        for bad in [page, reading] {
+            let error = #expect(throws: ResultCodecError.self) { try ResultCodec.decode(bad.serializedBytes()) }
+            #expect(error?.description == "a text that is not UTF-8")
+        }
+    }
+
     @Test func `the size that an output claims is not believed beyond its limit`() throws {
         var message = try Ocr_V1_ResultMessage(serializedBytes: ResultCodec.encode(Self.result).body)
         var output = Ocr_V1_OutputMessage()

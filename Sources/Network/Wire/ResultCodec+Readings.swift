@@ -2,6 +2,7 @@
 // is kept thus reports all passes, whichever text it has.
 
 import ClusterModel
+internal import FoundationEssentials
 internal import SwiftProtobuf
 
 extension ResultCodec {
@@ -23,7 +24,7 @@ extension ResultCodec {
             var others = Array((added + message.pages[index].notes.otherReadings).prefix(Limits.pageReadingCount))
             // Two texts of a page are enough; those of a stub are all in the sink.
             let hasText = !message.hasWholeDigest && !message.pages[index].notes.hasSecondReading
-            for older in others.indices.dropFirst(hasText ? 1 : 0) { others[older].otherText = "" }
+            for older in others.indices.dropFirst(hasText ? 1 : 0) { others[older].otherText = Data() }
             message.pages[index].notes.otherReadings = others
         }
         guard isChanged else { return nil }
@@ -31,7 +32,7 @@ extension ResultCodec {
         // What was paid is worth more than a text that is not wanted.
         for page in message.pages.indices {
             for reading in message.pages[page].notes.otherReadings.indices {
-                message.pages[page].notes.otherReadings[reading].otherText = ""
+                message.pages[page].notes.otherReadings[reading].otherText = Data()
             }
         }
         return body(message).map { StoredResult(digest: result.digest, body: $0) }

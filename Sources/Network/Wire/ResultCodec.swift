@@ -120,7 +120,13 @@ package enum ResultCodec {
         return bits
     }
 
-    /// The same, with the name that a backup has recorded for the node.
+    private static func text(_ bytes: Data) throws(ResultCodecError) -> String {
+        let text: String? = bytes.withUnsafeBytes { String(validating: $0.bindMemory(to: UInt8.self), as: UTF8.self) }
+        guard let text else { throw ResultCodecError("a text that is not UTF-8") }
+        return text
+    }
+
+    /// The node that made a result, with the name that a backup has recorded for the node.
     package static func origin(of body: [UInt8]) -> (node: NodeID, name: String?)? {
         guard let message = try? Ocr_V1_ResultOriginMessage(serializedBytes: body, options: .bounded),
             let bits = Bits128(bytes: message.node)
@@ -203,7 +209,8 @@ package enum ResultCodec {
             rotations.contains(page.rotationDegrees), page.confidence.map(isConfidence) ?? true
         else { throw ResultCodecError("a page with a value out of range") }
         var message = Ocr_V1_PageMessage()
-        (message.text, message.model, message.warnings) = (page.text, Data(page.model), page.notes.warnings)
+        (message.text, message.model) = (Data(page.text.utf8), Data(page.model))
+        message.warnings = page.notes.warnings
         if let corrected = page.corrected { message.corrected = Data(corrected.bytes) }
         if let confidence = page.confidence { message.confidence = confidence }
         message.wordCount = wordCount
@@ -251,15 +258,16 @@ package enum ResultCodec {
             throw ResultCodecError("a page with a value out of range")
         }
         var page = PageResult(
-            text: message.text, confidence: confidence, wordCount: Int(message.wordCount), width: Int(message.width),
+            text: try text(message.text), confidence: confidence, wordCount: Int(message.wordCount),
+            width: Int(message.width),
             height: Int(message.height), dpi: Int(message.dpi), rotationDegrees: Int(message.rotationDegrees),
             isBlank: message.isBlank, findings: message.hasFindings ? try decode(message.findings) : nil,
             notes: PageNotes(
                 damage: message.notes.damage.isEmpty ? nil : message.notes.damage,
                 isUnread: message.notes.unread, hasUnreadInk: message.notes.unreadInk,
                 enhancement: message.notes.hasCare ? decode(message.notes.care) : nil,
-                fallbackReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
-                otherReadings: message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
+                fallbackReading: message.notes.hasSecondReading ? try decode(message.notes.secondReading) : nil,
+                otherReadings: try message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
                 fallbackRequest: message.notes.hasDoubt
                     ? FallbackRequest(certainWords: message.notes.doubt.certainWords) : nil))
         page.notes.textOrigin = PageNotes.TextOrigin(rawValue: message.notes.textOrigin)
@@ -280,16 +288,16 @@ package enum ResultCodec {
         var message = Ocr_V1_SecondReadingMessage()
         message.reader = reading.reader
         message.kept = reading.isKept
-        message.otherText = reading.otherText
+        message.otherText = Data(reading.otherText.utf8)
         message.trouble = reading.problem ?? ""
         message.cost = UInt64(clamping: reading.costMicros)
         message.milliseconds = UInt64(clamping: reading.milliseconds)
         return message
     }
 
-    private static func decode(_ message: Ocr_V1_SecondReadingMessage) -> FallbackReading {
+    private static func decode(_ message: Ocr_V1_SecondReadingMessage) throws(ResultCodecError) -> FallbackReading {
         FallbackReading(
-            reader: message.reader, isKept: message.kept, otherText: message.otherText,
+            reader: message.reader, isKept: message.kept, otherText: try text(message.otherText),
             problem: message.trouble.isEmpty ? nil : message.trouble, costMicros: Int(clamping: message.cost),
             milliseconds: Int(clamping: message.milliseconds))
     }

@@ -139,7 +139,8 @@ package nonisolated struct Ocr_V1_PageMessage: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var text: String {
+  /// UTF-8. As a string, it would be validated one character at a time.
+  package var text: Data {
     get {_storage._text}
     set {_uniqueStorage()._text = newValue}
   }
@@ -357,8 +358,8 @@ package nonisolated struct Ocr_V1_SecondReadingMessage: Sendable {
   /// Its text is that of the page.
   package var kept: Bool = false
 
-  /// The text of the two that was not kept.
-  package var otherText: String = String()
+  /// The text of the two that was not kept, in UTF-8.
+  package var otherText: Data = Data()
 
   /// Why it gave no text; empty where it gave one.
   package var trouble: String = String()
@@ -628,7 +629,7 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0\u{1}model\0\u{1}warnings\0\u{1}corrected\0")
 
   fileprivate class _StorageClass {
-    var _text: String = String()
+    var _text: Data = Data()
     var _confidence: Float? = nil
     var _wordCount: UInt32 = 0
     var _width: UInt32 = 0
@@ -682,7 +683,7 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._text) }()
         case 2: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
         case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._wordCount) }()
         case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._width) }()
@@ -708,7 +709,7 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
       if !_storage._text.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._text, fieldNumber: 1)
+        try visitor.visitSingularBytesField(value: _storage._text, fieldNumber: 1)
       }
       try { if let v = _storage._confidence {
         try visitor.visitSingularFloatField(value: v, fieldNumber: 2)
@@ -969,7 +970,7 @@ nonisolated extension Ocr_V1_SecondReadingMessage: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.reader) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.kept) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.otherText) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.otherText) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.trouble) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.cost) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.milliseconds) }()
@@ -986,7 +987,7 @@ nonisolated extension Ocr_V1_SecondReadingMessage: SwiftProtobuf.Message, SwiftP
       try visitor.visitSingularBoolField(value: self.kept, fieldNumber: 2)
     }
     if !self.otherText.isEmpty {
-      try visitor.visitSingularStringField(value: self.otherText, fieldNumber: 3)
+      try visitor.visitSingularBytesField(value: self.otherText, fieldNumber: 3)
     }
     if !self.trouble.isEmpty {
       try visitor.visitSingularStringField(value: self.trouble, fieldNumber: 4)
