@@ -25,7 +25,7 @@ import Testing
     /// Names that are stored, sent or typed by users, and the files that may declare them. Those without a file are
     /// generated from `Protos`.
     private static let serialisedNames: [String: [String]] = [
-        "LookUp": [], "addressTrouble": [], "clearPoorPages": [], "doubt": [], "hasDoubt": [],
+        "LookUp": [], "addressTrouble": [], "doubt": [], "hasDoubt": [],
         "hasLastLookSecondsAgo": [], "hasPoorPages": [], "hasSunk": [], "hasTcpTrouble": [], "hasUdpTrouble": [],
         "joinTrouble": [], "lastLookSecondsAgo": [], "looks": [], "place": [], "poorPagesComplete": [],
         "sinkTrouble": [], "standing": [], "sunk": [], "sunkCount": [], "tcpTrouble": [], "trouble": [],

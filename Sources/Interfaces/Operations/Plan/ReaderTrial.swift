@@ -4,6 +4,7 @@ import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
 import NodeEngine
+import NodeSupport
 import Readers
 import SystemSupport
 import WorkerPool
@@ -67,9 +68,7 @@ extension SampleWorkers {
         let (outcomes, end) = AsyncStream.makeStream(of: WorkOutcome.self)
         await queue.run { self.start() }
         recognise(assignment) { end.yield($1) }
-        let timer = Task { if (try? await Task.sleep(for: timeout)) != nil { end.finish() } }
-        let outcome: WorkOutcome? = await outcomes.first { _ in true }
-        timer.cancel()
+        let outcome: WorkOutcome? = try? await withTimeout(timeout) { await outcomes.first { _ in true } ?? .returned }
         await queue.run { self.stop() }
         return outcome ?? .returned
     }
