@@ -41,6 +41,45 @@ struct DrainTests {
         }
     }
 
+    /// Drains a node of 2,400 records while each message takes 10 ms. Returns how many copies each moved record took.
+    private func copiesPerMovedRecord(losesFirstSender: Bool) throws -> Double {
+        let cluster = try MiniCluster(5, slots: 0)
+        try cluster.open(at: cluster.members[0])
+        for start in stride(from: 0, to: 2_400, by: 200) {
+            try cluster.submit(start..<start + 200, at: cluster.members[0])
+        }
+        try cluster.advance(.seconds(30))
+        let leaving = cluster.members[2]
+        let moved = try (0..<2_400).filter { try cluster.record($0, at: leaving) != nil }
+        (cluster.sent, cluster.holds) = ([], { _, _, _ in true })
+        try drain(leaving, in: cluster)
+        var silenced: [NodeID: NodeID] = [:]
+        for _ in 0..<2_000 where leaving.core.snapshot.drain?.phase != .safe {
+            let arriving = cluster.heldBack
+            cluster.heldBack = []
+            for (from, to, message) in arriving {
+                if case .copies = message, losesFirstSender {
+                    silenced[to] = silenced[to] ?? from
+                    if silenced[to] == from { continue }
+                }
+                try cluster.step(cluster[to], [.message(message, from: from)])
+            }
+            try cluster.advance(.milliseconds(10))
+        }
+        #expect(leaving.core.snapshot.drain?.phase == .safe)
+        #expect(try moved.allSatisfy { try cluster.holders(of: $0).count == 4 })
+        let copies = cluster.sent.map { if case .copies(let batch) = $0.message { batch.copies.count } else { 0 } }
+        return Double(copies.reduce(0, +)) / Double(moved.count)
+    }
+
+    @Test func `a new replica gets each record from one of its three holders`() throws {
+        #expect(try copiesPerMovedRecord(losesFirstSender: false) < 1.2)
+    }
+
+    @Test func `other holders step in for one whose copies do not arrive`() throws {
+        #expect(try copiesPerMovedRecord(losesFirstSender: true) > 1)
+    }
+
     @Test("A drained node takes no work, ends what runs, and is safe when others hold everything: then it can vanish")
     func leaves() throws {
         let cluster = try filled()

@@ -5,6 +5,11 @@ import ClusterModel
 
 /// What of comparisons is under way.
 struct Comparisons: Sendable {
+    /// Fewer missing records of a shard may as well come from several peers.
+    private static let largeGapCount: Int = 64
+    /// How long the source of a shard may send nothing before the other holders are asked too.
+    private static let sourceTimeout: Duration = .seconds(3)
+
     struct Offer: Hashable, Sendable {
         let number: UInt64
         let until: Instant
@@ -30,6 +35,11 @@ struct Comparisons: Sendable {
     /// Peers that are there, with the shards of which both are replicas, in a fixed order; nil when that has changed.
     var shared: [(peer: NodeID, shards: [ShardIndex])]?
 
+    /// The peer from which this node takes each shard of which it lacks much.
+    private var sources: [ShardIndex: NodeID] = [:]
+    /// When each of them has been silent for too long.
+    private var sourceDeadlines: [NodeID: Instant] = [:]
+
     struct SentList: Hashable, Sendable {
         let peer: NodeID
         let shard: ShardIndex
@@ -47,7 +57,27 @@ struct Comparisons: Sendable {
         listedKeys[id] = nil
         lists = lists.filter { $0.value.peer != id }
         for shard in lacking.keys { noteComplete(shard, at: id) }
+        sources = sources.filter { $0.value != id }
+        sourceDeadlines[id] = nil
     }
+
+    /// Whether to compare a shard with a peer now. Every holder would send what this node lacks, so a large gap is left to
+    /// the first peer that showed it, for as long as that one keeps sending.
+    ///
+    /// - Parameter gap: how many more records the peer has.
+    mutating func admits(_ peer: NodeID, to shard: ShardIndex, gap: Int, at now: Instant) -> Bool {
+        guard gap >= Self.largeGapCount else {
+            if sources[shard] == peer { sources[shard] = nil }
+            return true
+        }
+        if let source = sources[shard] { return source == peer || sourceDeadlines[source] ?? now <= now }
+        sources[shard] = peer
+        noteRepairs(from: peer, at: now)
+        return true
+    }
+
+    /// A peer is sending records that a comparison found missing here.
+    mutating func noteRepairs(from peer: NodeID, at now: Instant) { sourceDeadlines[peer] = now + Self.sourceTimeout }
 
     /// Shards of which a peer lacks something, or is asked whether it does.
     var unevenShards: some Sequence<ShardIndex> {

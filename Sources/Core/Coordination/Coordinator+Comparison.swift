@@ -138,9 +138,10 @@ extension Coordinator {
         if noteProof(answer, from: peer) || noteFinalConfirmation(answer, from: peer, at: step.now) { return }
         guard let offer = comparisons.offers[peer], offer.number == answer.number else { return }
         comparisons.offers[peer] = nil
+        for shard in offer.digests.keys { handOver.shards[shard]?.hasCompared[peer] = false }
         for shard in answer.equal {
             guard let offered = offer.digests[shard] else { continue }
-            handOver.shards[shard]?.answered.insert(peer)
+            handOver.shards[shard]?.hasCompared[peer] = true
             comparisons.noteEqual(shard, with: peer)
             comparisons.noteComplete(shard, at: peer)
             if handOver.shards[shard] != nil, try total(shard, ledger: step.ledger) == offered {
@@ -152,14 +153,19 @@ extension Coordinator {
             guard offer.digests[theirs.shard] != nil, theirs.buckets.count == ShardLayout.bucketCount else { continue }
             if theirs.buckets.allSatisfy({ $0.count == 0 }) { comparisons.noteEqual(theirs.shard, with: peer) }
             let isHandOver = !ownShards.replica.contains(theirs.shard)
-            handOver.shards[theirs.shard]?.answered.insert(peer)
+            handOver.shards[theirs.shard]?.hasCompared[peer] = true
             let mine = try step.ledger.digests(theirs.shard)
             for bucket in mine.indices where mine[bucket] == theirs.buckets[bucket] {
                 comparisons.noteEqual(theirs.shard, bucket: bucket, with: peer)
                 if isHandOver { handOver.confirm(theirs.shard, bucket, mine[bucket], by: peer) }
             }
             if mine == theirs.buckets { comparisons.noteComplete(theirs.shard, at: peer) } else { differs = true }
-            if isHandOver, try !handsOverNow(theirs.shard, to: peer, in: &step) { continue }
+            let gap: Int = zip(theirs.buckets, mine).reduce(0) { $0 + Int($1.0.count) - Int($1.1.count) }
+            if isHandOver {
+                guard try handsOverNow(theirs.shard, to: peer, in: &step) else { continue }
+            } else {
+                guard comparisons.admits(peer, to: theirs.shard, gap: gap, at: step.now) else { continue }
+            }
             for bucket in mine.indices where mine[bucket] != theirs.buckets[bucket] {
                 if isHandOver, mine[bucket].count == 0 { continue }
                 try sendKeys(theirs.shard, bucket, to: peer, isHandOver: isHandOver, in: &step)
@@ -253,7 +259,10 @@ extension Coordinator {
             // Only a replica can say that something is in safe hands.
             guard ownShards.replica.contains(theirs.shard) else { continue }
             let mine = try step.ledger.digests(theirs.shard)
-            if mine.reduce(into: RecordDigest(), +=) == theirs.digest {
+            let sum: RecordDigest = mine.reduce(into: RecordDigest(), +=)
+            let gap: Int = Int(theirs.digest.count) - Int(sum.count)
+            guard comparisons.admits(peer, to: theirs.shard, gap: gap, at: step.now) else { continue }
+            if sum == theirs.digest {
                 answer.equal.append(theirs.shard)
                 comparisons.noteEqual(theirs.shard, with: peer)
                 comparisons.noteComplete(theirs.shard, at: peer)

@@ -85,7 +85,7 @@ extension Coordinator {
     /// A drain may be cut short, and when several nodes drain, the records of some shards are held by no node that
     /// stays. Those go first, and to one replica, from which the others get them: what would only be one more
     /// copy must not take the time of what would be the only one. Whether that is so is known when all replicas have
-    /// compared.
+    /// answered.
     func handsOverNow(
         _ shard: ShardIndex, to peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
@@ -93,7 +93,8 @@ extension Coordinator {
         if try isProven(shard, ledger: step.ledger) { return false }
         if step.now - state.since >= Self.firstReplicaTimeout { return true }
         let replicas = receivers(of: shard).filter(placement.replicas(of: shard).contains)
-        return replicas.first == peer && replicas.allSatisfy { state.answered.contains($0) }
+        return replicas.first { state.hasCompared[$0] == true } == peer
+            && replicas.allSatisfy { state.hasCompared[$0] != nil }
     }
 
     /// Offers the digests to the replicas that have not confirmed everything; during a drain, of shards that are in danger

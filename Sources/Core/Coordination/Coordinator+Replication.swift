@@ -147,6 +147,7 @@ extension Coordinator {
         _ batch: CopyBatch, from sender: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         try merge(Catalogue(batches: batch.batches), in: &step)
+        if batch.copies.last?.sequence == 0 { comparisons.noteRepairs(from: sender, at: step.now) }
         var receipts: [CopyReceipt] = []
         var isAwaited: Bool = !batch.isProgress
         for (index, copy) in batch.copies.prefix(Limits.replicationChunkCount).enumerated() {

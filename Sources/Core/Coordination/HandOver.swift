@@ -20,8 +20,9 @@ struct HandOver: Sendable {
         var nextOffer: [NodeID: Instant] = [:]
         /// `ShardLayout.bucketCount` for each replica that has said something.
         var confirmations: [NodeID: [Confirmation]] = [:]
-        /// Replicas that have compared their digests with these.
-        var answered: Set<NodeID> = []
+        /// The replicas that have answered an offer. False for one that left this shard out, as it does while another
+        /// node is sending it.
+        var hasCompared: [NodeID: Bool] = [:]
     }
 
     var shards: [ShardIndex: Shard] = [:]
@@ -42,7 +43,7 @@ struct HandOver: Sendable {
         for shard in shards.keys {
             shards[shard]?.confirmations[id] = nil
             shards[shard]?.nextOffer[id] = nil
-            shards[shard]?.answered.remove(id)
+            shards[shard]?.hasCompared[id] = nil
         }
     }
 
