@@ -43,7 +43,7 @@ struct DrainTests {
 
     /// Drains a node of 2,400 records while each message takes 10 ms. Returns how many copies each moved record took.
     private func copiesPerMovedRecord(losesFirstSender: Bool) throws -> Double {
-        let cluster = try MiniCluster(5, slots: 0)
+        let cluster = try MiniCluster(5)
         try cluster.open(at: cluster.members[0])
         for start in stride(from: 0, to: 2_400, by: 200) {
             try cluster.submit(start..<start + 200, at: cluster.members[0])
@@ -53,12 +53,13 @@ struct DrainTests {
         let moved = try (0..<2_400).filter { try cluster.record($0, at: leaving) != nil }
         (cluster.sent, cluster.holds) = ([], { _, _, _ in true })
         try drain(leaving, in: cluster)
+        for running in leaving.running { try cluster.end(running, at: leaving) }
         var silenced: [NodeID: NodeID] = [:]
         for _ in 0..<2_000 where leaving.core.snapshot.drain?.phase != .safe {
             let arriving = cluster.heldBack
             cluster.heldBack = []
             for (from, to, message) in arriving {
-                if case .copies = message, losesFirstSender {
+                if case .copies(let batch) = message, batch.copies.last?.sequence == 0, losesFirstSender {
                     silenced[to] = silenced[to] ?? from
                     if silenced[to] == from { continue }
                 }
@@ -73,7 +74,8 @@ struct DrainTests {
     }
 
     @Test func `a new replica gets each record from one of its three holders`() throws {
-        #expect(try copiesPerMovedRecord(losesFirstSender: false) < 1.2)
+        let copies = try copiesPerMovedRecord(losesFirstSender: false)
+        #expect(copies < 1.2)
     }
 
     @Test func `other holders step in for one whose copies do not arrive`() throws {
