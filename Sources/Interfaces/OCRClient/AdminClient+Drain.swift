@@ -55,7 +55,10 @@ package struct DrainUpdate: Sendable {
             : "\(HumanText.count(reply.jobsLeft, "job")) and "
                 + "\(HumanText.count(reply.resultsLeft, "result")) not yet confirmed by other nodes"
                 + (reply.filesLeft > 0 ? ", \(HumanText.count(reply.filesLeft, "file"))" : "")
-        return "\(phase): \(reply.running) running, \(rest)\(left)"
+        // A large ledger spends most of its drain on these.
+        let isCopying: Bool = phase == "pushing" && reply.jobsLeft + reply.resultsLeft == 0 && reply.outboxLeft > 0
+        let copies: String = isCopying ? ", \(HumanText.count(reply.outboxLeft, "record")) short of a replica" : ""
+        return "\(phase): \(reply.running) running, \(rest)\(copies)\(left)"
     }
 
     /// A line of `drain --json`.
