@@ -218,8 +218,18 @@ private final class RunOperation: Sendable {
         }
         let feed: SourceFeed = listed
         return try await worker.cluster.withNode { [self] admin in
-            var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
-            if worker.own == nil { header = try await context.uploadModels(of: header, admin) }
+            func submission(of outputs: [Profile.Output]) async throws -> SubmitHeader {
+                let header: SubmitHeader = try self.header(input, name, outputs: outputs)
+                return worker.own == nil ? try await context.uploadModels(of: header, admin) : header
+            }
+            var outputs: [Profile.Output] = request.kinds.map(\.preferredOutput)
+            if name == nil, !input.hasImage {
+                outputs = try await context.outputs(for: request.kinds, admin) {
+                    let header: SubmitHeader = try await submission(of: $0)
+                    return try await context.batchName(header, feed, filter: self.uploader(for: header), admin)
+                }
+            }
+            let header: SubmitHeader = try await submission(of: outputs)
             let uploader: FileUploader? = try uploader(for: header)
             var batch = try await RunBatch(named: context.batchName(header, feed, filter: uploader, admin), admin)
             if worker.isExclusive { try await batch.cancelOthers(admin) }
