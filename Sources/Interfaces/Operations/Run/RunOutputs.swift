@@ -2,6 +2,7 @@
 
 import ClusterModel
 import OCRClient
+import PageFormats
 import Reports
 import Results
 
