@@ -451,6 +451,13 @@ import Wire
         }
     }
 
+    @Test func `a cancellation that arrives before its call has started is not lost`() async {
+        let watch = SilenceWatch(limit: Loopback.timeout)
+        watch.begin()
+        watch.cancel()
+        await #expect(throws: CancellationError.self) { try await watch.run { try await untilCancelled() } }
+    }
+
     @Test func `a stream on a connection that broke meanwhile is restarted`() async throws {
         try await withClients(keyring: ring) { clients in
             var list = Ocr_V1_PeerListRequest()

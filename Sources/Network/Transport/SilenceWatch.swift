@@ -19,6 +19,7 @@ final class SilenceWatch: Sendable {
         var waitingSince: NIODeadline?
         var hasExpired = false
         var hasEnded = false
+        var isCancelled: Bool = false
         var timer: Scheduled<Void>?
         var cancel: (@Sendable () -> Void)?
     }
@@ -49,7 +50,12 @@ final class SilenceWatch: Sendable {
     /// - Throws: `SilenceExpired` after the limit, whatever the call made of its cancellation.
     func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
         let task = Task { try await body() }
-        state.withLock { $0.cancel = { task.cancel() } }
+        // The task is running already, so its caller may have had an answer and left.
+        let isCancelled: Bool = state.withLock { state in
+            state.cancel = { task.cancel() }
+            return state.isCancelled
+        }
+        if isCancelled { task.cancel() }
         schedule(at: .now() + limit)
         defer {
             let timer = state.withLock { state in
@@ -70,8 +76,13 @@ final class SilenceWatch: Sendable {
         }
     }
 
-    /// Ends the call as if its task had been cancelled.
-    func cancel() { state.withLock { $0.cancel }?() }
+    /// Ends the call as if its task had been cancelled, even if it has yet to start.
+    func cancel() {
+        state.withLock { state in
+            state.isCancelled = true
+            return state.cancel
+        }?()
+    }
 
     private func schedule(at deadline: NIODeadline) {
         // Weak: a call that has ended is not kept until its timer would fire.
