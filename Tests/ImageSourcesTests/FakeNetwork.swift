@@ -127,7 +127,7 @@ final class FakeNetwork: SourcePeers, SpoolPeers, Sendable {
 /// A node: what it reads with, and what it serves.
 struct FakeNode: Sendable {
     let id: NodeID
-    let resolver: SourceResolver
+    var resolver: SourceResolver
     let spool: Spool?
 
     /// - Parameters:
@@ -147,7 +147,7 @@ struct FakeNode: Sendable {
                 replicas: { _ in replicas }, name: { "scan-\($0.bits.low)" }))
         let server = SourceServer(
             resolver, jobs: SourceServer.Jobs(isOrigin: { origins.contains($0) }, specification: { known[$0] }))
-        let receiver = spool.map { SpoolReceiver(resolver, spool: $0) }
+        let receiver = spool.map { [resolver] in SpoolReceiver(resolver, spool: $0) }
         network.change { state in
             state.servers[id] = server
             state.receivers[id] = receiver

@@ -24,8 +24,9 @@ import Testing
         return FakeNode(2, in: network)
     }
 
-    @Test func `after three equal files a directory is taken to be shared`() throws {
-        let node = nodes()
+    @Test func `after three equal files a directory on a network share is taken to be shared`() throws {
+        var node = nodes()
+        node.resolver.isOnNetwork = { _ in true }
         for number in 0..<6 {
             let source = try node.open(UInt64(number), try job("\(number)")).get()
             #expect(source.way == .shared)
@@ -49,9 +50,10 @@ import Testing
         #expect(node.open(5, try job("sub/5")).failure?.code == .sourceUnreachable)
     }
 
-    @Test func `one file that differs ends it for good`() throws {
-        let node = nodes()
-        for number in 0..<2 { _ = try node.open(UInt64(number), try job("\(number)")).get() }
+    @Test(arguments: [2, 5]) func `one file that differs in a copied tree ends it for good`(equal: Int) throws {
+        var node = nodes()
+        node.resolver.isOnNetwork = { _ in false }
+        for number in 0..<equal { _ = try node.open(UInt64(10 + number), try job("equal\(number)")).get() }
         let other = try #require(SourceDigest(bytes: Array(repeating: 7, count: 32)))
         network.change { state in
             state.describe = {
@@ -63,7 +65,7 @@ import Testing
         #expect(try node.open(3, try job("3")).get().way == .fetched(from: nodeID(1)))
         network.change { state in state.describe = nil }
         #expect(try node.open(4, try job("4")).get().way == .fetched(from: nodeID(1)))
-        #expect(network.reads.filter(\.isDigestOnly).count == 3)
+        #expect(network.reads.filter(\.isDigestOnly).count == equal + 1)
     }
 
     @Test func `a file of another size or time is not compared, but fetched`() throws {

@@ -5,7 +5,7 @@
 //        └───────────────one unequal──▶ not shared ◀──────────────────┘
 //
 // A mount of one file server looks the same everywhere; a copied tree looks the same until somebody changes a file. So
-// the first files of a directory are compared by their digests, and one difference marks it as not shared permanently.
+// files are compared by their digests, and one difference marks their directory as not shared permanently.
 // The number of directories is bounded, and one that was evicted is proven again.
 
 package import ClusterModel

@@ -4,6 +4,7 @@
 // the same path, when it is proven to be the same file; the origin; whichever node has taken the file over from it. What is
 // in an object store or on a web server every node reads by itself.
 
+import CShims
 package import ClusterModel
 import Glibc
 import Synchronization
@@ -119,6 +120,7 @@ package struct SourceResolver: Sendable {
     let neighbourhood: Neighbourhood
     package let directories: SharedDirectories
     let digests: DigestCache
+    var isOnNetwork: @Sendable (OpenFile) -> Bool = { is_on_network($0.descriptor) == 1 }
     let ownFiles = VanishedFolders()
     /// Where fetched files go that are too large for memory; nil keeps them there all the same.
     package var overflowFolder: String?
@@ -308,25 +310,24 @@ package struct SourceResolver: Sendable {
         return file?.facts.fingerprint == specification.fingerprint ? file : nil
     }
 
-    /// The file at the same path, if it is the one of the origin. A directory that was not proven to be shared yet is
-    /// compared by asking the origin.
+    /// The file at the same path, if it is the one of the origin. Its digest is compared with the origin's, unless it
+    /// is on a network share that has proven to be the same. If the origin gives none, the directory's record decides.
     func openShared(
         _ key: JobKey, _ specification: JobSpecification, origin: NodeID, cancellation: SourceCancellation
     ) -> OpenFile? {
         let source = specification.source
         guard let file = openSubmitted(specification) else { return nil }
         let directory = SharedDirectories.Directory(of: source, facts: file.facts, other: origin)
-        switch directories.status(directory) {
-        case .shared: return file
-        case .notShared: return nil
-        case .unproven: break
-        }
+        let status: SharedDirectories.ShareStatus = directories.status(directory)
+        if status == .notShared { return nil }
+        if status == .shared, isOnNetwork(file) { return file }
         let consumer = DescriptionConsumer()
         let request = SourceRequest(key: key, specification, isDigestOnly: true)
         _ = peers.readSource(request, from: origin, cancellation: cancellation, into: consumer)
-        guard let description = consumer.description, let theirs = description.digest,
-            case .success(let ours) = Result(catching: { () throws(Failure) in try digests.digest(file, of: source) })
-        else { return nil }
+        guard let description = consumer.description, let theirs = description.digest else {
+            return status == .shared ? file : nil
+        }
+        guard let ours = try? digests.digest(file, of: source) else { return nil }
         let isEqual =
             theirs == ours && description.byteCount == file.facts.byteCount
             && description.modifiedNanoseconds == file.facts.modifiedNanoseconds
