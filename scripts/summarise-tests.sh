@@ -19,8 +19,8 @@ last_words() {
 
 # Swift Testing, scripts/test-kernels.sh and `unittest -v`, in that order.
 skips=$(grep -aE '^[^ ]+ Test .* skipped(\.$|: ")|^skipped: | \.\.\. skipped ' "$log")
-other_tier='skipped: "runs in make test'
-unexpected=$(grep -vF "$other_tier" <<<"$skips")
+other_tier="skipped(: \"| ')runs in make test"
+unexpected=$(grep -vE "$other_tier" <<<"$skips")
 section "Skipped" "$unexpected"
 
 # An issue continues up to the next event.
@@ -31,7 +31,7 @@ section "Failures" "$(awk '/^(◇|✔|➜|✘|took) / { is_issue = /^✘ .* reco
 passed=$(grep -a '✔ Test ' "$log" | grep -avc '^✔ Test run ')
 failed=$(grep -a '✘ Test .* failed after ' "$log" | grep -avc '^✘ Test run ')
 python=$(awk '/^Ran [0-9]+ tests? in / { count += $2 } END { print count + 0 }' "$log")
-deferred=$(grep -cF "$other_tier" <<<"$skips")
+deferred=$(grep -cE "$other_tier" <<<"$skips")
 printf '\nThe whole output is in %s.\n' "$log"
 [ "$python" = 0 ] || echo "The Swift tests ran $python Python tests."
 [ "$deferred" = 0 ] || echo "$deferred more tests are in other tiers."

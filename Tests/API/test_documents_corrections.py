@@ -133,7 +133,7 @@ class Corrections(unittest.TestCase):
         self.assertIn("another reading", self.correct(folder).stderr)
         self.assertEqual(self.text(), [FIRST.replace("anchor", "barrel"), SECOND])
 
-    @unittest.skipUnless(os.environ.get("OCR_LONG"), "it visits a million files")
+    @unittest.skipUnless(os.environ.get("OCR_LONG"), "runs in make test-long")
     def test_only_usable_files_count_against_the_limit(self) -> None:
         self.submit({"a.png": image("anchor")})
         folder, files = self.export("text")
