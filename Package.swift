@@ -444,7 +444,7 @@ let package = Package(
             "Tests/LedgerTests",
             uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite SearchWords ledger-crasher"),
         tests("Tests/MembershipTests", uses: "ClusterModel Membership"),
-        tests("Tests/NativeTextTests", uses: "CPoppler NativeText PageModel"),
+        tests("Tests/NativeTextTests", uses: "CPoppler NativeText PageLayout PageModel"),
         tests(
             "Tests/NodeTests",
             uses:

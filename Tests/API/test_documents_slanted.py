@@ -1,4 +1,4 @@
-"""Slanted and turned text of a PDF reads as it would if it were level."""
+"""Slanted and turned text of a PDF can be covered and retyped. GlyphLayoutTests has its order."""
 
 from __future__ import annotations
 
@@ -31,18 +31,10 @@ def page(drawing: str) -> bytes:
 
 
 class SlantedTests(DocumentTest):
-    def results(self) -> dict[str, tuple[str, str]]:
-        """The text below the heading and the remark of each file in the folder `in`, by its name."""
-        return {
-            row["source"].rpartition("/")[2]: (
-                " ".join(row["text"].replace(HEADING, "").split()),
-                row.get("remark") or "",
-            )
-            for row in self.rows("in")
-        }
-
     def expect(self, expected: str) -> None:
-        self.assertEqual({name: read for name, (read, _) in self.results().items() if read != expected}, {})
+        """Checks the text below the heading of each file in the folder `in`."""
+        texts = {row["source"]: " ".join(row["text"].replace(HEADING, "").split()) for row in self.rows("in")}
+        self.assertEqual({name: read for name, read in texts.items() if read != expected}, {})
 
     def test_a_retyped_word_stays_in_its_line(self) -> None:
         inner = text("Given to Smith before noon") + cover(9, 5) + text("Lee", 9)
@@ -57,35 +49,3 @@ class SlantedTests(DocumentTest):
             drawing = turned(text("Paid 480 before noon"), degrees) + turned(cover(6, 1) + text("5", 6), degrees, 3)
             self.write(f"in/{degrees}.pdf", page(drawing))
         self.expect("Paid 450 before noon")
-
-    def test_lines_of_any_length_keep_their_order(self) -> None:
-        for degrees in DEGREES:
-            drawing = text("Paid") + text("by   noon of Monday", y=-13) + text("the clerk", y=-26)
-            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
-        self.expect("Paid by noon of Monday the clerk")
-
-    def test_a_steep_block_is_not_sorted_by_the_heights_of_its_lines(self) -> None:
-        drawing = text("Paid", 20) + text("on Monday before the noon", y=-11) + text("by Lee", 19, -22)
-        for degrees in (-40, -20, 20, 40):
-            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
-        self.expect("Paid on Monday before the noon by Lee")
-
-    def test_turned_columns_are_not_read_across_a_narrow_gutter(self) -> None:
-        columns = (["Ann Lee of Leeds", "born in May 1870", "died in the town"], ["Tom Fox of York", "born in 1871"])
-        drawing = "".join(
-            f"BT /F 10 Tf {103.5 * number - 20} {-12 * row} Td ({line}) Tj ET "
-            for number, column in enumerate(columns)
-            for row, line in enumerate(column)
-        )
-        for degrees in (90, 270, 25):
-            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
-        for name, (read, _) in self.results().items():
-            with self.subTest(name):
-                self.assertIn(" ".join(columns[0]), read)
-
-    def test_turned_headings_are_read_as_they_are_drawn(self) -> None:
-        names = ["Births", "Deaths", "Marriages", "Burials"]
-        for degrees, step in ((90, -16), (270, 16)):
-            drawing = "".join(text(name, y=step * number) for number, name in enumerate(names))
-            self.write(f"in/{degrees}.pdf", page(turned(drawing, degrees)))
-        self.expect(" ".join(names))
