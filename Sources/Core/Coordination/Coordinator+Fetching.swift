@@ -87,8 +87,12 @@ extension Coordinator {
 
     /// Puts everything aside that cannot be begun now and stands in the queue's window. Returns whether there was something.
     mutating func sweepQueue(at now: Instant) -> Bool {
+        // Most steps come here, because their jobs are all local or all fetched.
+        let isKindStuck: Bool = queue.kinds.contains { lacking($0) != nil }
+        guard isKindStuck || !fetches.folders.isEmpty else { return false }
         let stuck = queue.entries.filter { lacking($0) != nil }
         queue.remove(Set(stuck.map(\.key)))
+        if isKindStuck { queue.forgetFormerKinds() }
         for entry in stuck { _ = putAside(entry) }
         return !stuck.isEmpty
     }

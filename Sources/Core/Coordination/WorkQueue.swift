@@ -17,6 +17,13 @@ struct QueueEntry: Hashable, Sendable {
     /// See `JobRequirement.support`.
     var support: [JobRequirement] = []
     var source: SourceReference?
+
+    /// The same for all jobs that need the same of a node, apart from their folders.
+    var kind: QueueEntry {
+        QueueEntry(
+            key: JobKey(Bits128(high: 0, low: 0)), position: QueuePosition(priority: 0, sequence: 0),
+            language: language, models: models, origin: origin, reader: reader, support: support)
+    }
 }
 
 /// A sorted window over the pending records: at most 2 × `Limits.queueWindowCount` entries, whatever the backlog.
@@ -25,6 +32,8 @@ struct QueueEntry: Hashable, Sendable {
 struct WorkQueue: Sendable {
     private(set) var entries: [QueueEntry] = []
     private var keys: Set<JobKey> = []
+    /// The `kind` of every entry, and perhaps of some that have left. There are usually few.
+    private(set) var kinds: Set<QueueEntry> = []
     /// Everything up to here has been read from the ledger. Nil before the first read.
     private(set) var cursor: QueuePosition?
     /// Whether the last read reached the end of the pending records.
@@ -71,6 +80,7 @@ struct WorkQueue: Sendable {
     mutating func rescan() {
         entries.removeAll(keepingCapacity: true)
         keys.removeAll(keepingCapacity: true)
+        kinds = []
         cursor = nil
         isExhausted = false
         headPasses = 0
@@ -106,8 +116,13 @@ struct WorkQueue: Sendable {
         entries.removeAll { removed.contains($0.key) }
     }
 
+    /// Reduces `kinds` to those of the present entries.
+    mutating func forgetFormerKinds() { kinds = Set(entries.lazy.map(\.kind)) }
+
     private mutating func insertSorted(_ entry: QueueEntry) {
         guard keys.insert(entry.key).inserted else { return }
+        if kinds.count > entries.count + Limits.queueWindowCount { forgetFormerKinds() }
+        kinds.insert(entry.kind)
         if let last = entries.last, last.position > entry.position {
             var low = 0
             var high = entries.count
