@@ -33,6 +33,8 @@ WAVE_COUNT, WAVE_PAUSE_SECONDS, SPARE_SHARE = 10, 60, 0.25
 CONFIGURATION = """\
 [cloud]
 provider = "none"
+[ocr]
+quality = "plain"
 [worker]
 recycle_jobs = 1000000
 nice = 19
