@@ -73,6 +73,9 @@ import Testing
         let paragraphs = page.regions.flatMap(\.paragraphs).map { $0.lines.map(\.text) }
         #expect(paragraphs == [[lines[0], "\(lines[1])\(mark) in the old harbour town", lines[2]]])
         #expect(page.warnings.isEmpty)
+        // Any of these would give the page a remark.
+        let counts = canvas.text.counts
+        #expect([counts.concealed, counts.corrected, counts.unmapped, counts.unchecked] == [0, 0, 0, 0])
     }
 
     @Test(arguments: [-17.0, 20]) mutating func `marks stay in their own row between tight lines`(rise: Double) {
