@@ -60,8 +60,8 @@ class Verdicts(DocumentTest, APITest):
 
     def assert_verdict(self, source: Path | str, expected: Verdict) -> None:
         """The batch has this one file."""
-        name, is_whole = self.batch[1], expected.has_all_text
-        succeeds = is_whole and not expected.lacks_pdf and not expected.is_damaged
+        name, is_whole = self.batch[1], expected.has_all_text and not expected.is_damaged
+        succeeds = is_whole and not expected.lacks_pdf
         self.ocr("wait", *self.batch, status=0 if succeeds else 1)
         for arguments in (["--text"], ["--format", "text"]):
             shown = self.ocr("show", source, *arguments, *self.batch, status=0 if is_whole else 1)
@@ -75,7 +75,7 @@ class Verdicts(DocumentTest, APITest):
             self.assertEqual(state["state"], "succeeded" if succeeds else "failed")
             self.assertEqual(state["jobs_without_pdf"], int(expected.lacks_pdf))
         job = self.node.json("GET", f"/v1/jobs/{self.job()}")
-        self.assertEqual(job["state"] == "done" and not job["has_unread_pages"], is_whole)
+        self.assertEqual(job["state"] == "done" and not job["has_unread_pages"], expected.has_all_text)
         self.assertEqual(job["lacks_pdf"], expected.lacks_pdf)
         for path in (
             f"/v1/jobs/{job['id']}/document",
@@ -208,6 +208,15 @@ class Verdicts(DocumentTest, APITest):
         self.ocr("submit", source, *self.batch)
         self.assert_verdict(source, Verdict(["anchor"], is_damaged=True))
         self.assertIn("box 1.tar", self.ocr("jobs", "--damaged", *self.batch).stdout)
+
+    def test_a_scan_that_is_cut_short_keeps_its_text_and_fails_everywhere(self) -> None:
+        source = self.write("a.png", image("anchor")[:-1500])
+        self.ocr("submit", source, *self.batch)
+        self.assert_verdict(source, Verdict(["anchor"], is_damaged=True))
+        self.assertEqual(words_in(self.ocr("export", *self.batch, "--format", "csv", "--allow-failed").stdout), ["anchor"])
+        self.assert_problem(self.node.call("POST", "/v1/ocr", data=source.read_bytes()), 422, "damaged")
+        answer = self.node.json("POST", "/v1/ocr?partial=true&format=json", data=source.read_bytes())
+        self.assertEqual((answer["complete"], words_in(answer["pages"][0]["text"])), (False, ["anchor"]))
 
     def test_a_corrupt_replacement_has_no_old_text_in_a_sink(self) -> None:
         (self.folder / "sink").mkdir()

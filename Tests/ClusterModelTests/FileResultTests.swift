@@ -57,10 +57,10 @@ import Testing
                     $0?.outcome != .done || $0?.damage?.text.hasPrefix(PageNotes.unreadMark) == true
                 }) {
                     .lacksPages
-                } else if covering.contains(where: { $0?.damage?.text.hasPrefix(PageNotes.noPDFMark) == true }) {
-                    .lacksOutput
+                } else if covering.contains(where: { $0?.damage?.text.hasPrefix(PageNotes.noPDFMark) == false }) {
+                    .damaged
                 } else {
-                    covering.contains { $0?.damage != nil } ? .damaged : .whole
+                    covering.contains { $0?.damage != nil } ? .lacksOutput : .whole
                 }
             let file = FileResult(jobs.map(\.part))
             #expect(file.verdict == expected && file.parts == current.map(\.part), "seed \(seed)")
@@ -68,6 +68,13 @@ import Testing
             seen.insert(expected)
         }
         #expect(seen == Set(FileVerdict.allCases))
+    }
+
+    @Test func `a missing PDF does not hide a damaged file, and verdicts keep their stored values`() {
+        #expect(FileVerdict.allCases.filter(\.hasAllText) == [.whole, .lacksOutput])
+        #expect(!max(FileVerdict.damaged, .lacksOutput).hasAllText)
+        #expect(
+            [FileVerdict.whole, .damaged, .lacksOutput, .lacksPages, .unfinished].map(\.rawValue) == [0, 1, 2, 3, 4])
     }
 
     @Test func `without versions, a first part that has restarted and failed supersedes the others`() {

@@ -22,7 +22,7 @@ struct DamagedPagesTests {
         #expect(node.command("jobs", "--damaged", "--json").lines.map { $0["source"] as? String } == [damaged])
         #expect(node.command("wait").errors.contains("1 job with damaged pages"))
         let exported = node.command("export", "--batch", "d")
-        #expect(exported.exitCode == 0 && exported.errors.contains("1 page damaged"))
+        #expect(exported.exitCode == 2 && exported.errors.contains("1 page damaged"))
         let shown = node.command("show", damaged, "--json").json
         #expect(shown["damage"] as? String == words.first && shown["last_failure"] is NSNull)
         #expect(node.command("show", damaged).output.components(separatedBy: "rows of pixels").count == 2)

@@ -5,20 +5,23 @@
 /// How a file stands, from best to worst. The verdict on several files is the worst of theirs.
 public enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Sendable {
     /// Every page has its text.
-    case whole
-    /// Every page was read, but some are damaged and may lack text.
-    case damaged
+    case whole = 0
     /// Every page was read, but the sink could not be given the PDF, or the text is from before a `relabel` that failed.
-    case lacksOutput
+    case lacksOutput = 2
+    /// Every page was read, but some are damaged and may lack text.
+    case damaged = 1
     /// It has ended, and some pages have no text.
-    case lacksPages
+    case lacksPages = 3
     /// Some pages are still to be recognised.
-    case unfinished
+    case unfinished = 4
 
-    public static func < (left: FileVerdict, right: FileVerdict) -> Bool { left.rawValue < right.rawValue }
+    /// By the order of the cases. The raw values are stored, and sent between releases.
+    public static func < (left: FileVerdict, right: FileVerdict) -> Bool {
+        left != right && allCases.first { $0 == left || $0 == right } == left
+    }
 
-    /// Whether every page has its text.
-    public var hasAllText: Bool { self < .lacksPages }
+    /// Whether every page has all its text.
+    public var hasAllText: Bool { self < .damaged }
 
     /// The kind of failure that an operation on such files ends with; nil for success.
     package var shortfall: OperationError.Kind? {

@@ -31,7 +31,7 @@ package struct BatchVerdict: Sendable {
         if part.hasUnreadPages { incomplete += 1 }
         if part.lacksPDF { withoutPDF += 1 }
         if part.isNotRelabelled { notRelabelled += 1 }
-        if part.verdict <= .damaged { readInPart += 1 }
+        if [.whole, .damaged].contains(part.verdict) { readInPart += 1 }
     }
 
     /// `counts` with the command that lists them.

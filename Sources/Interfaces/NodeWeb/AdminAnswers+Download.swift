@@ -17,7 +17,7 @@ extension AdminAnswers {
             let state: BatchState = try await context.state(ofBatch: batch, timeout: .zero)
             guard state.files.hasAllText else {
                 throw OperationError(
-                    "some jobs have no text or lack pages, and \(format.rawValue) would omit that: \(state.summary)",
+                    "some jobs lack text, and \(format.rawValue) would omit that: \(state.summary)",
                     hint: partialHint, kind: .refused)
             }
         }

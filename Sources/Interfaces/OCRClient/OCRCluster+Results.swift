@@ -20,7 +20,7 @@ public struct RecognisedFile: Sendable {
     public let source: String
     /// Never `unfinished`.
     public let verdict: FileVerdict
-    /// In order. Some or all are missing unless `verdict.hasAllText`.
+    /// In order. Some are missing or damaged unless `verdict.hasAllText`.
     public let pages: [Page]
     /// The first failure or damage, for people.
     public let problem: String?

@@ -20,7 +20,8 @@ private enum Parameter {
     static let job: Schema.Field = .required("id", .hex(32), "The id of a job.")
     static let wait: Schema.Field = .optional(
         "wait", .integer(0...waitSeconds), "Seconds to wait for a final state before responding.")
-    static let partial: Schema.Field = .optional("partial", .flag, "Accept a result that lacks pages or files.")
+    static let partial: Schema.Field = .optional(
+        "partial", .flag, "Accept a result that is damaged, or lacks pages or files.")
     static let language: Schema.Field = .optional(
         "language", .text(1...Limits.languageByteCount), "Such as deu, deu+eng or auto.")
     static let format: Schema.Field = .optional(

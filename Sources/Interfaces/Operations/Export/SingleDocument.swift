@@ -41,7 +41,7 @@ package final class SingleDocument {
     private var file = FileResult()
     private var damage = DamageTally()
     private var readCount: Int = 0
-    /// Why the first page without text has none.
+    /// Why the first page that lacks text does.
     private var problem: String?
 
     /// - Parameter acceptsPartial: whether pages may be missing.
@@ -71,7 +71,7 @@ package final class SingleDocument {
         }
         let firstPage: Int = record.page ?? 1
         readCount += result.pages.count - result.unreadPageCount
-        if result.unreadPageCount > 0 { problem = problem ?? result.damage(firstPage: firstPage) }
+        problem = problem ?? result.damage(firstPage: firstPage)
         guard let stream else { return try addPages(of: result, language: record.language, from: firstPage) }
         try stream.write(record)
     }
@@ -115,11 +115,12 @@ package final class SingleDocument {
         guard let source else { throw OperationError.notFound("the batch has no such file") }
         let isComplete: Bool = file.verdict.hasAllText && !file.parts.contains(where: \.isWithdrawn)
         guard let pageCount = file.pageCount, isComplete || acceptsPartial else {
+            let state: String? = file.pageCount.map {
+                file.verdict == .damaged ? "the file is damaged" : "\(readCount) of \($0) pages have text"
+            }
             throw OperationError.refused(
-                "pages-missing",
-                (file.pageCount.map { "\(readCount) of \($0) pages have text" } ?? "the file has no text")
-                    + (problem.map { ": \($0)" } ?? ""),
-                hint: file.pageCount == nil ? "" : "add partial=true to get those pages")
+                "pages-missing", (state ?? "the file has no text") + (problem.map { ": \($0)" } ?? ""),
+                hint: state == nil ? "" : "add partial=true to get the text that could be read")
         }
         guard format != .page || pageCount == 1 else {
             throw OperationError.refused(

@@ -25,8 +25,8 @@ struct ExportCommand: AsyncParsableCommand {
             failures.jsonl inside a folder.
 
             If jobs are still pending, nothing is written and the exit status is 2. If jobs failed, were cancelled or \
-            are missing a page, they are marked in the output and the exit status is 2. --allow-failed accepts \
-            failures, and --partial also pending jobs.
+            have a missing or damaged page, they are marked in the output and the exit status is 2. --allow-failed \
+            accepts failures, and --partial also pending jobs.
 
             Rerun the same command to resume an interrupted export. Repeating a finished export writes the same bytes. \
             A folder that holds a different export is replaced only with --overwrite.
@@ -107,7 +107,7 @@ struct ExportCommand: AsyncParsableCommand {
     @Flag(help: "Allow an export with missing jobs or pages.")
     var partial = false
 
-    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
+    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or have a missing or damaged page.")
     var allowFailed = false
 
     @Flag(help: "Replace a folder that holds an earlier export, with everything in it.")

@@ -27,7 +27,7 @@ struct WaitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Maximum time to wait, such as 90s, 5m or 2h.", valueName: "time"))
     var timeout: TimeSpan?
 
-    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
+    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or have a missing or damaged page.")
     var allowFailed = false
 
     @Flag(help: "Print one JSON line per update.")

@@ -26,7 +26,7 @@ extension ClusterQuestions {
         }
         var files: BatchVerdict = result.withLock { $0 }
         for (state, count) in [(JobQuery.State.failed, progress.failed), (.cancelled, progress.cancelled)]
-        where count > 0 && files.verdict.hasAllText {
+        where count > 0 && files.verdict < .lacksPages {
             if try await !areHarmless(JobQuery(batch: batch, state: state), count: count) {
                 files.verdict = .lacksPages
             }
