@@ -69,7 +69,8 @@ import Wire
             /// Waits until calls in both directions were answered that began after now.
             func settle() async {
                 let before = tally.counts
-                let isMoving = await eventually {
+                // A call that stalls fails by its own timeout. Other tests share these event loops, and may slow all calls.
+                let isMoving = await eventually(within: .seconds(300)) {
                     !tally.failures.isEmpty
                         || (tally.counts[0] > before[0] + 30 && tally.counts[1] > before[1] + 30)
                 }

@@ -135,8 +135,8 @@ func withClients<Value>(
 }
 
 /// Yields until the condition holds; false when it does not within the timeout.
-func eventually(_ condition: () -> Bool) async -> Bool {
-    let end = ContinuousClock.now + Loopback.timeout
+func eventually(within timeout: Duration = Loopback.timeout, _ condition: () -> Bool) async -> Bool {
+    let end = ContinuousClock.now + timeout
     while !condition() {
         if ContinuousClock.now > end { return false }
         // Not `yield`: those who wait would take the processor from what they wait for.
