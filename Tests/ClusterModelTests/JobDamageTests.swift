@@ -33,6 +33,19 @@ import Testing
         }
     }
 
+    @Test(arguments: ["gone", "gone; page 1: torn"], [1, 4])
+    func `a missing PDF or a failed relabel neither hides damage nor passes for it`(reason: String, pageCount: Int) {
+        for (isTorn, lacksPDF, isKept) in (0..<8).map({ ($0 & 1 > 0, $0 & 2 > 0, $0 & 4 > 0) }) {
+            var result = Self.result(named: "torn", pageCount: pageCount)
+            for index in result.pages.indices.dropLast(isTorn ? 1 : 0) { result.pages[index].notes.damage = nil }
+            if isKept { result.pages[0].notes.remark = PageNotes.notRelabelledMark + "eng: timeout" }
+            if lacksPDF { result.pdfFailure = reason }
+            var part = FilePart(pages: .all, outcome: .done)
+            part.damage = result.recordedDamage(firstPage: 1).map(JobDamage.init(stored:))
+            #expect(part.verdict == (isTorn ? .damaged : lacksPDF || isKept ? .lacksOutput : .whole))
+        }
+    }
+
     @Test func `the stored form is that of earlier releases`() {
         var result = Self.result(named: "torn", pageCount: 2)
         result.pages[1] = .unread(Failure(.timeout, "slow"))

@@ -78,8 +78,8 @@ package struct FilePart: Hashable, Sendable {
         case .failed: .lacksPages
         case .cancelled: isWithdrawn || isBeyondEnd ? .whole : .lacksPages
         case .done where hasUnreadPages: .lacksPages
-        case .done where lacksPDF || isNotRelabelled: .lacksOutput
-        case .done: damage == nil || damage == .stamped ? .whole : .damaged
+        case .done where damage?.affectsPages == true: .damaged
+        case .done: lacksPDF || isNotRelabelled ? .lacksOutput : .whole
         }
     }
 }

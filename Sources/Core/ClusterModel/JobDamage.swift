@@ -13,9 +13,16 @@ package struct JobDamage: Hashable, Sendable {
     package fileprivate(set) var lacksPDF: Bool = false
     /// Whether the job has kept its earlier text, because it has failed in the language that `relabel` gave it.
     package fileprivate(set) var isNotRelabelled: Bool = false
+
+    /// Whether some page is damaged or unread, whatever else the job lacks.
+    package var affectsPages: Bool {
+        self != .stamped && text.split(separator: Self.separator).count > [lacksPDF, isNotRelabelled].count { $0 }
+    }
 }
 
 extension JobDamage {
+    fileprivate static let separator: String = "; "
+
     /// Of a part whose server may have stamped each download. Nothing is known to be lost.
     static let stamped: JobDamage = JobDamage(stored: "the file had other bytes when its first page was read")
 
@@ -67,12 +74,13 @@ extension JobResult {
         let pdf: String? = pdfFailure.map {
             PageNotes.noPDFMark
                 + JobDamage.escaped(String(decoding: $0.utf8.prefix(Self.recordedPDFFailureByteCount), as: UTF8.self))
+                .replacing(JobDamage.separator, with: ", ")
         }
         func text(of indices: [Int]) -> String {
             let described: [String?] = indices.map { index in
                 pages[index].notes.storedDamage.map { pages.count == 1 ? $0 : "page \(firstPage + index): \($0)" }
             }
-            return ([pdf, relabelFailure] + described).compactMap(\.self).joined(separator: "; ")
+            return ([pdf, relabelFailure] + described).compactMap(\.self).joined(separator: JobDamage.separator)
         }
         let unread: [Int] = pages.indices.filter { pages[$0].notes.isUnread }
         var damage = JobDamage(
