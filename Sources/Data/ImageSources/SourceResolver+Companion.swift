@@ -1,4 +1,4 @@
-// The existing OCR of a job, which comes the same ways as its image, except that a drain hands over only an upload.
+// The existing OCR of a job, which comes the same ways as its image.
 
 package import ClusterModel
 import Synchronization
@@ -27,11 +27,8 @@ extension SourceResolver {
         if case .failure(let failure) = read {
             if cancellation.isCancelled { return .failure(Self.cancelled) }
             let isOutage: Bool = [.sourceUnreachable, .sourceUnreadable, .sourceChanged].contains(failure.code)
-            // An origin that has handed its images over will not come back.
-            let mayReturn: Bool =
-                !companion.source.isPath || job.isUpload || job.origin.map { .fetched(from: $0) } == image.way
             // These count as failed attempts, of which the image must keep some.
-            if isOutage, mayReturn, assignment.failures == 0 {
+            if isOutage, assignment.failures == 0 {
                 return .failure(Failure(.sourceUnreadable, failure.detail))
             }
         }
@@ -56,17 +53,40 @@ extension SourceResolver {
             return spool?.open(first, job.fingerprint).map { .success(ResolvedSource($0, way: .spooled)) }
                 ?? limited.fetchUpload(assignment.key, job, cancellation: cancellation, grant: grant)
         }
-        let own = FileSource.openFile(companion.source, maximumBytes: Companion.fileByteLimit)
-        // Another machine may have another file at this path.
-        guard let origin = job.origin, origin != node, (try? own.get())?.differs(from: companion.fingerprint) != false
-        else { return own.map { ResolvedSource($0, way: .local) } }
+        let own: Result<OpenFile, Failure>? = openHere(companion, of: assignment.key, job)
+        if case .success(let file) = own { return .success(ResolvedSource(file, way: .local)) }
         var request = SourceRequest(key: assignment.key, job)
         request.isForCompanion = true
-        return switch limited.fetch(request, from: origin, cancellation: cancellation, grant: grant) {
-        case .file(let source): .success(source)
-        case .failed(let failure): .failure(failure)
-        case .notHere, .unreachable, .cancelled:
-            .failure(Failure(.sourceUnreachable, "it is on \(neighbourhood.name(origin)), which cannot serve it"))
+        let origin: NodeID = job.origin ?? node
+        var failure = Failure(.sourceUnreachable, "it is on \(neighbourhood.name(origin)), which cannot serve it")
+        if case .failure(let reason) = own { failure = reason }
+        // A drain may have handed it over.
+        for holder in [origin] + neighbourhood.holders(job).filter({ $0 != origin }) where holder != node {
+            guard failure.code == .sourceUnreachable || failure.code == .sourceMissing else { break }
+            switch limited.fetch(request, from: holder, cancellation: cancellation, grant: grant) {
+            case .file(let source): return .success(source)
+            case .failed(let reason): if holder == origin { failure = reason }
+            case .notHere, .unreachable, .cancelled: break
+            }
         }
+        return .failure(failure)
+    }
+
+    /// A job's existing OCR from this machine's disk; nil if another node submitted it, and this one does not have it.
+    func openHere(_ companion: Companion, of key: JobKey, _ job: JobSpecification) -> Result<OpenFile, Failure>? {
+        if let copy = spool?.open(neighbourhood.firstJob(job)?.key ?? key, companion.fingerprint) {
+            return .success(copy)
+        }
+        // Another machine may have another file at this path.
+        guard job.origin ?? node == node else { return companion.openSubmitted().map { .success($0) } }
+        return FileSource.openFile(companion.source, maximumBytes: Companion.fileByteLimit)
+    }
+}
+
+extension Companion {
+    /// The file at its path, if that has the size and time that were submitted.
+    func openSubmitted() -> OpenFile? {
+        let file: OpenFile? = try? FileSource.openFile(source, maximumBytes: Self.fileByteLimit).get()
+        return file?.differs(from: fingerprint) == false ? file : nil
     }
 }

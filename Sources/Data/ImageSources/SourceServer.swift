@@ -137,11 +137,10 @@ package struct SourceServer: Sendable {
 
     /// Only the job's record says which file that is.
     private func openCompanion(_ request: SourceRequest) -> Result<ServedSource, Refusal> {
-        guard let job = try? jobs.find(request.key), job.origin == resolver.node,
-            let source = Companion(stored: job.companion)?.source
-        else { return .failure(.notHere("it has no such job")) }
-        return FileSource.openFile(source, maximumBytes: Companion.fileByteLimit).mapError { .failed($0) }
-            .map { ServedSource($0, of: source) }
+        guard let job = try? jobs.find(request.key), let companion = Companion(stored: job.companion),
+            let opened = resolver.openHere(companion, of: request.key, job)
+        else { return .failure(.notHere("it does not have the file")) }
+        return opened.mapError { .failed($0) }.map { ServedSource($0, of: companion.source) }
     }
 
     /// A copy is kept under the key of its file's first job.

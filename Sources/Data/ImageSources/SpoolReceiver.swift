@@ -49,6 +49,7 @@ package struct SpoolReceiver: Sendable {
     }
 
     private func canRead(_ offer: SpoolOffer, _ cancellation: SourceCancellation) -> Bool {
+        if let companion = offer.specification.offeredCompanion { return companion.openSubmitted() != nil }
         guard let origin = offer.specification.origin, !offer.specification.isUpload else { return false }
         if origin == resolver.node {
             let file = FileSource.openFile(offer.specification.source, maximumBytes: resolver.maximumBytes)

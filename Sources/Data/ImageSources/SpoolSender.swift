@@ -289,6 +289,11 @@ package struct SpoolSender: Sendable {
         let specification = candidate.specification
         if let copy = resolver.spool?.open(candidate.key, specification.fingerprint) { return .success(copy) }
         if specification.origin == nil || specification.origin == node {
+            // One that cannot be read here is no loss: the page is recognised without it, and says so.
+            if let companion = specification.offeredCompanion {
+                return FileSource.openFile(companion.source, maximumBytes: Companion.fileByteLimit)
+                    .mapError { Failure(.sourceMissing, $0.detail) }
+            }
             // The file may have been moved, be on a mount that is down, or be in the middle of a rewrite.
             let wasUsable: Bool =
                 specification.fingerprint.map { $0.byteCount > 0 && $0.byteCount <= resolver.maximumBytes } ?? true

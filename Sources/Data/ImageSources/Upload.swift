@@ -35,9 +35,16 @@ extension JobSpecification {
         origin == .remoteCaller ? .remoteCaller : node
     }
 
-    /// Whether a copy with this fingerprint is of its file, or of the existing OCR that was uploaded with that.
+    /// Whether a copy with this fingerprint is of its file, or of its existing OCR.
     package func hasCopy(_ copy: SourceFingerprint?) -> Bool {
-        copy == fingerprint || copy?.isUpload == true && copy == Companion(stored: companion)?.fingerprint
+        copy == fingerprint || copy != nil && copy == Companion(stored: companion)?.fingerprint
+    }
+
+    /// The job's local existing OCR, if a drain offers this specification for that file and not for the image.
+    package var offeredCompanion: Companion? {
+        Companion(stored: companion).flatMap {
+            !isUpload && fingerprint != nil && $0.fingerprint == fingerprint ? $0 : nil
+        }
     }
 
     /// Whether the source is a name for bytes in the spool.

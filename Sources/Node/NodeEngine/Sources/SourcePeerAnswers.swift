@@ -74,7 +74,8 @@ package struct SourcePeerAnswers: Sendable {
         } onCancel: {
             cancellation.cancel()
         }
-        let readable = Dictionary(grouping: offers.indices.filter { answers[$0] == .readable }) {
+        let images: [Int] = offers.indices.filter { offers[$0].specification.offeredCompanion == nil }
+        let readable = Dictionary(grouping: images.filter { answers[$0] == .readable }) {
             offers[$0].specification.batch
         }
         for (batch, indices) in readable where await !takeOver(indices.map { offers[$0].key }, batch) {

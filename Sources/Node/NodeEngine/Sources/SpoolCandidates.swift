@@ -74,16 +74,22 @@ struct SpoolCandidates {
 
     private mutating func paths(of keys: [JobKey]) throws -> [SpoolCandidate] {
         guard !keys.isEmpty else { return [] }
-        let firstPasses = Dictionary(uniqueKeysWithValues: try reader.batches().map { ($0.id, $0.improves ?? $0.id) })
-        return try originals(try needs.needs(of: keys)).compactMap { original -> SpoolCandidate? in
+        let batches = Dictionary(uniqueKeysWithValues: try reader.batches().map { ($0.id, $0) })
+        return try originals(try needs.needs(of: keys)).flatMap { original -> [SpoolCandidate] in
             var file: JobSpecification = original.file
             let origins: [NodeID?] = ([original.job] + original.pending).map(\.specification.origin)
-            guard !file.isUpload, !origins.allSatisfy({ $0.map(staying.contains) == true }) else { return nil }
+            guard !file.isUpload, !origins.allSatisfy({ $0.map(staying.contains) == true }) else { return [] }
             // One copy, under the key of the first job, serves all jobs of a file.
-            let first = JobKeys.key(batch: firstPasses[file.batch] ?? file.batch, source: file.source, pages: .all)
-            guard try first == original.job.key || !reader.servesFile(of: first, as: node) else { return nil }
+            let first = JobKeys.key(
+                batch: batches[file.batch]?.improves ?? file.batch, source: file.source, pages: .all)
+            guard try first == original.job.key || !reader.servesFile(of: first, as: node) else { return [] }
             file.origin = node
-            return SpoolCandidate(key: original.job.key, specification: file, isSpare: original.isSpare)
+            let image = SpoolCandidate(key: original.job.key, specification: file, isSpare: original.isSpare)
+            guard let companion = Companion(stored: file.companion), companion.source.isPath,
+                batches[file.batch]?.profile.readsExistingOCR == true
+            else { return [image] }
+            file.fingerprint = companion.fingerprint
+            return [image, SpoolCandidate(key: image.key, specification: file, isSpare: original.isSpare)]
         }
     }
 
