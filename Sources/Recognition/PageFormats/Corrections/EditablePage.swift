@@ -161,7 +161,7 @@ package struct EditablePage: Sendable {
             else {
                 throw .badUsage(
                     "a line of page \(number) has a control character or over \(Correction.textByteLimit >> 10) KiB",
-                    hint: "send one line of text at a time")
+                    hint: "remove the character, or shorten the line")
             }
             wanted[index].text = EditedPage.words(in: text).joined(separator: " ")
         }
