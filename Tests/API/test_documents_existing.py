@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import functools
+import io
 import json
 import os
 import re
+import shutil
+import zipfile
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
@@ -179,6 +182,37 @@ class ExistingOCRTests(DocumentTest):
         self.write("in/a/1.xml", b"<mods/>")
         self.assertEqual(origins(self.rows("in", "--existing-text", "keep")), [KEPT] * 4 + [NEW] * 2)
 
+    def test_an_export_is_read_from_its_archive(self) -> None:
+        latin2 = '<?xml version="1.0" encoding="ISO-8859-2"?>' + alto(words()).decode().replace(MARK, "r\u0119gister")
+        members = {
+            "7/a/1.png": scan(),
+            "7/a/1.xml": b"<mods/>",
+            "7/a/page/1.xml": page(words()),
+            "7/a/2.png": scan(),
+            "7/b/1.png": scan(),
+            "7/b/1.xml": alto(words())[:-30],
+            "7/images/1.png": scan(),
+            "7/alto/1.xml": latin2.encode("iso-8859-2"),
+        }
+        inner = io.BytesIO()
+        with zipfile.ZipFile(inner, "w") as archive:
+            archive.writestr("1.hocr", b"<html><head/></html>")
+            archive.writestr("1.xml", alto(words()))
+            archive.writestr("1.png", scan())
+        for name, content in (members | {"8.zip": inner.getvalue()}).items():
+            self.write(f"tree/{name}", content)
+        for kind, mode in (("zip", "replace"), ("gztar", "keep")):
+            self.batch = ["--batch", kind]
+            made = shutil.make_archive(str(self.folder / "export"), kind, self.folder / "tree")
+            [file] = self.rows(made, "--existing-text", mode)
+            pages = self.ocr("export", *self.batch, "--format", "pages").stdout
+            rows = [json.loads(line) for line in pages.splitlines()]
+            self.assertEqual([MARK in row["text"] for row in rows], [True, False, False, False, True])
+            self.assertRegex(file["remark"], r"not images \(2\)")
+            self.assertRegex(file["remark"], "b/1.xml was not used: it is not valid ALTO")
+        self.assertIn("r\u0119gister", rows[3]["text"])
+        self.assertNotIn(MARK, self.ocr("run", made, "--quality", "plain").stdout)
+
     def test_a_file_that_does_not_fit_costs_no_page_and_is_named(self) -> None:
         cases = {
             "it is not valid ALTO": alto(words())[:-30],
@@ -328,3 +362,22 @@ class ExistingOCRTests(DocumentTest):
         self.ocr("wait", *self.batch)
         row = json.loads(self.ocr("export", *self.batch).stdout)
         self.assertEqual((origins([row]), row["node"]), ([KEPT], "other"))
+
+    def test_a_drain_hands_it_over_with_its_image(self) -> None:
+        folder = scratch(self.addCleanup)
+        self.node = origin = Node(folder / "origin", self.addCleanup)  # type: ignore[misc]
+        other = Node(folder / "other", self.addCleanup, seed=origin)
+        until("the cluster has formed", lambda: origin.is_settled(2))
+        self.pairs(alto(words()), alto(words()))
+        self.ocr("pause", "origin")
+        self.ocr("pause", "other")
+        self.ocr("submit", "in", "--existing-text", "keep", *self.batch)
+        # With another time, a file does not pass for a shared one.
+        os.utime(self.folder / "in/0.xml", (1, 1))
+        self.ocr("drain", "--allow-fewer-replicas")
+        (self.folder / "in/0.xml").unlink()
+        self.node = other  # type: ignore[misc]
+        self.ocr("resume", "other")
+        self.ocr("wait", *self.batch)
+        rows = [json.loads(line) for line in self.ocr("export", *self.batch).stdout.splitlines()]
+        self.assertEqual(origins(rows), [KEPT, KEPT])

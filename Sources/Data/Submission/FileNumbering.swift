@@ -1,5 +1,7 @@
 // The numbers that tell the files of a series apart. Their copies in another size or format usually have the same.
 
+internal import ClusterModel
+
 struct FileNumbering {
     typealias Key = [ArraySlice<UInt8>]
 

@@ -3,6 +3,7 @@
 // Invariant: a name is tried as it stands first, whatever its bytes; the other forms only where there is no such file.
 
 internal import ClusterModel
+internal import PageFormats
 internal import SystemSupport
 
 enum ListedName {

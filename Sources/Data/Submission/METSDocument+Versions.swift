@@ -4,6 +4,7 @@
 // for single pages. A label therefore starts a version only where it separates files of the same page.
 
 internal import ClusterModel
+internal import PageFormats
 
 extension METSDocument {
     /// A `fileGrp` and those around it, the outermost first.
@@ -61,11 +62,11 @@ extension METSDocument {
             return isNamedImage ? true : METSDocument.otherExtensions.contains(fileExtension) ? false : nil
         }
 
-        /// As `CompanionFinder.rank`; nil unless it may be ALTO, PAGE or hOCR.
+        /// As `CompanionNames.rank`; nil unless it may be ALTO, PAGE or hOCR.
         var readingRank: Int? {
             let isMarkup: Bool = ["xml", "html", "hocr", "alto"].contains(where: (mediaType + fileExtension).contains)
             guard isMarkup, isImage == false, !mediaType.contains("tei") else { return nil }
-            return names.lazy.compactMap { CompanionFinder.rank(of: $0.utf8) }.first ?? .max
+            return names.lazy.compactMap { CompanionNames.rank(of: $0.utf8) }.first ?? .max
         }
 
         /// False for transcriptions, metadata and recordings.

@@ -1,6 +1,7 @@
 // The pages of a METS document, from its physical structure, and the versions in which they exist.
 
 internal import ClusterModel
+internal import PageFormats
 internal import SystemSupport
 
 struct METSDocument {

@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import FoundationEssentials
+internal import PageFormats
 
 extension Manifest {
     /// An object's keys and those of its values that can be ours.

@@ -1,6 +1,7 @@
 // `--manifest FILE`: CSV with a header, or JSON Lines; read as a stream.
 
 internal import ClusterModel
+internal import PageFormats
 
 /// One usable line of a manifest, or why it is not usable.
 package enum ManifestEntry: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import Glibc
+internal import PageFormats
 internal import SystemSupport
 
 extension SourceFeed {

@@ -2,6 +2,7 @@
 // comma is the decimal sign, and tabs for "Unicode Text"; people put a title above the header.
 
 internal import ClusterModel
+internal import PageFormats
 
 /// A table's form, as its beginning shows it.
 struct TableDialect {

@@ -4,8 +4,6 @@
 // as they are: names of files may be any, and only the disk tells which encoding was meant (`ListedName`).
 
 internal import ClusterModel
-internal import FoundationEssentials
-internal import Glibc
 
 extension ByteSource {
     private static let firstLineByteCount = 16 << 10
@@ -72,52 +70,5 @@ extension ByteSource {
         let (bytes, isAll) = try beginning(limit: limit + 1)
         guard isAll else { throw SubmissionError("\(name) is larger than \(limit >> 20) MiB") }
         return bytes
-    }
-}
-
-/// Text without a mark that is not UTF-8.
-enum LegacyText {
-    /// What bytes say in the code page in which spreadsheets save "CSV" on a western Windows; nil for UTF-8.
-    static func reading(_ bytes: [UInt8]) -> String? {
-        guard String(validating: bytes, as: UTF8.self) == nil else { return nil }
-        // FoundationEssentials has no such encoding. Outside of 0x80...0x9F it is Latin-1.
-        let scalars = bytes.map { (0x80...0x9F).contains($0) ? windowsScalars[Int($0) - 0x80] : Unicode.Scalar($0) }
-        return scalars.contains("\u{FFFD}") ? nil : String(String.UnicodeScalarView(scalars))
-    }
-
-    private static let windowsScalars: [Unicode.Scalar] = Array(
-        "€\u{FFFD}‚ƒ„…†‡ˆ‰Š‹Œ\u{FFFD}Ž\u{FFFD}\u{FFFD}‘’“”•–—˜™š›œ\u{FFFD}žŸ".unicodeScalars)
-
-    /// An XML document in UTF-8. One that is valid UTF-8 stays as it is, because editors leave an outdated declaration.
-    static func xml(_ bytes: [UInt8]) -> [UInt8] {
-        guard String(validating: bytes, as: UTF8.self) == nil else { return bytes }
-        let declaration: [Substring] = String(decoding: bytes.prefix { $0 != UInt8(ascii: ">") }, as: UTF8.self)
-            .split { $0.isWhitespace || "=\"'".contains($0) }
-        let declared: Substring? = declaration.drop { $0 != "encoding" }.dropFirst().first
-        return declared.flatMap { converted(bytes, from: String($0)) } ?? reading(bytes).map { Array($0.utf8) } ?? bytes
-    }
-
-    /// Nil if this system lacks the encoding, or if the bytes are not valid in it.
-    private static func converted(_ bytes: [UInt8], from encoding: String) -> [UInt8]? {
-        let converter: iconv_t? = iconv_open("UTF-8", encoding)
-        guard Int(bitPattern: converter) != -1 else { return nil }
-        defer { iconv_close(converter) }
-        var (input, output): ([UInt8], [UInt8]) = (bytes, Array(repeating: 0, count: 3 * bytes.count))
-        var (unread, free): (Int, Int) = (input.count, output.count)
-        let status: Int = input.withUnsafeMutableBytes { input in
-            output.withUnsafeMutableBytes { output in
-                var from: UnsafeMutablePointer<CChar>? = input.baseAddress?.assumingMemoryBound(to: CChar.self)
-                var to: UnsafeMutablePointer<CChar>? = output.baseAddress?.assumingMemoryBound(to: CChar.self)
-                return iconv(converter, &from, &unread, &to, &free)
-            }
-        }
-        return status == -1 ? nil : output.dropLast(free)
-    }
-
-    /// A value that is no name: a language, a column.
-    static func text(_ bytes: some Collection<UInt8>) -> String {
-        let bytes = Array(bytes)
-        return String(validating: bytes, as: UTF8.self) ?? reading(bytes)
-            ?? String(decoding: bytes, as: UTF8.self)
     }
 }

@@ -23,9 +23,6 @@ package struct Transcription: Hashable, Sendable {
     /// A longer line is a paragraph.
     private static let lineLengthLimit: Int = 250
 
-    /// An XML document in UTF-8, whatever it was saved in.
-    package static func utf8(ofXML bytes: [UInt8]) -> [UInt8] { LegacyText.xml(EncodedText.utf8(bytes)) }
-
     /// Reads a file. Blocks.
     package init(path: [UInt8]) throws(SubmissionError) {
         let name: String = SourceReference(bytes: path).text

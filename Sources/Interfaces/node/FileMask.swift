@@ -1,5 +1,6 @@
 // Who may read what a command creates (docs/operating/security.md#file-permissions).
 
+import ClusterModel
 import Glibc
 import Submission
 import SystemSupport

@@ -97,7 +97,7 @@ package final class Recogniser {
     ///   - pageBegins: told the number of each page, counted from 1, before it is decoded.
     ///   - picture: takes the pages that were not read with certainty, as image files, each after its `pageBegins`.
     ///   - pictureSidePixels: their size; see `OriginalPage.encoded`.
-    ///   - existing: the OCR that the file has already. A PDF or an archive does without.
+    ///   - existing: the OCR that the file has already. A PDF does without, and an archive contains its own.
     ///   - tolerance: what may cost one page of several.
     /// - Throws: the first failure of a page where no page can be read, or where it is not the page's own: else the page's
     ///   result says why it was not read.
@@ -132,9 +132,11 @@ package final class Recogniser {
         let choices: [NamedModel] =
             candidates == nil ? [] : LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
         let isImage: Bool = decoder.document == nil && decoder.archive == nil
-        let existing: ExistingPages? = existing.flatMap {
+        var existing: ExistingPages? = existing.flatMap {
             isImage ? ExistingPages($0, pageCount: decoder.pageCount) : nil
         }
+        let passedOver: String? =
+            decoder.pageNumbers.contains(1) ? decoder.archive?.index.remark(readsOCR: profile.readsExistingOCR) : nil
         var firstFailure: Failure?
         // What the notes of unread pages say of the file, for a failure that takes their place.
         var unnamed: [String] = []
@@ -152,6 +154,9 @@ package final class Recogniser {
             var page: ReadPage
             do throws(Failure) {
                 if let failure = tolerance.lostPages[number] { throw failure }
+                if let archive = decoder.archive, profile.readsExistingOCR {
+                    existing = try ExistingPages(ofPage: number, in: archive, previous: existing)
+                }
                 page = try read(decoder, job, beside: existing)
                 if page.result.needsFallback, let bytes = page.original?.encoded(sidePixels: pictureSidePixels) {
                     picture?(number, bytes)
@@ -162,7 +167,7 @@ package final class Recogniser {
                 let own = Failure(error.code, (member.map { "\($0): " } ?? "") + error.detail)
                 let source: (ImageDecoder, Int)? = try? decoder.source(ofPage: number)
                 let parts: [String] = source?.1 == 1 ? source?.0.document?.unreadParts ?? [] : []
-                unnamed += parts + (number == 1 ? [decoder.archive?.index.remark].compactMap(\.self) : [])
+                unnamed += parts + (number == 1 ? [passedOver].compactMap(\.self) : [])
                 if number == decoder.pageCount, let damage = decoder.archive?.index.damage { unnamed.append(damage) }
                 guard decoder.pageNumbers.count > 1 else { throw own.adding(unnamed) }
                 let failure = Failure(error.code, "page \(number): \(own.detail)")
@@ -174,7 +179,7 @@ package final class Recogniser {
                 for part in parts { page.result.notes.add(remark: part) }
             }
             page.result.notes.member = member
-            if number == 1, let remark = decoder.archive?.index.remark { page.result.notes.add(remark: remark) }
+            if number == 1, let passedOver { page.result.notes.add(remark: passedOver) }
             if number == decoder.pageCount, let damage = decoder.archive?.index.damage {
                 page.result.notes.damage = page.result.notes.damage.map { "\($0); \(damage)" } ?? damage
             }

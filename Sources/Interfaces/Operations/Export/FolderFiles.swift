@@ -1,5 +1,6 @@
 // Files that were written a moment ago, to be sent elsewhere.
 
+import ClusterModel
 import Submission
 import SystemPackage
 import SystemSupport

@@ -9,7 +9,7 @@ import Logging
 import NodeCluster
 import NodeCore
 import NodeSupport
-import struct Submission.Transcription
+import PageFormats
 import SystemSupport
 import Wire
 import WorkerPool
@@ -142,18 +142,9 @@ extension ResolvedSource {
         func name(_ source: SourceReference?) -> String {
             String(decoding: source?.bytes.split(separator: UInt8(ascii: "/")).last?.suffix(255) ?? [], as: UTF8.self)
         }
-        let existing: ExistingOCR? = companion(for: assignment).map { read in
-            let job: JobSpecification = assignment.specification
-            var existing = ExistingOCR(
-                name: name(Companion(stored: job.companion)?.source), imageName: name(job.source))
-            switch read {
-            case .success(let bytes):
-                existing.bytes = Array(Transcription.utf8(ofXML: bytes).prefix(Companion.fileByteLimit))
-            case .failure(let failure) where failure.code == .tooManyBytes:
-                existing.problem = "it is larger than \(Companion.fileByteLimit >> 20) MiB"
-            case .failure(let failure): existing.problem = failure.detail
-            }
-            return existing
+        let job: JobSpecification = assignment.specification
+        let existing: ExistingOCR? = companion(for: assignment).map {
+            ExistingOCR(name: name(Companion(stored: job.companion)?.source), imageName: name(job.source), $0)
         }
         return OpenedSource(descriptor: descriptor, of: self, hasChanged: hasChanged, existingOCR: existing)
     }

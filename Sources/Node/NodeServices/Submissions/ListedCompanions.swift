@@ -2,6 +2,7 @@
 
 import ClusterModel
 import ObjectStorage
+import PageFormats
 import Submission
 
 /// Pairs the images of one listing, page by page.
@@ -37,7 +38,7 @@ struct ListedCompanions {
     /// Lists the rest of the book that an image is in, and leaps over its folders unless they are named like OCR.
     private mutating func survey(around image: [UInt8], after start: [UInt8]?) async throws(StoreError) {
         let folders: [ArraySlice<UInt8>] = image.split(separator: Self.slash).dropLast()
-        let named: ArraySlice<UInt8>? = folders.suffix(3).first { CompanionFinder.isNamedLikeImages(Array($0)) }
+        let named: ArraySlice<UInt8>? = folders.suffix(3).first { CompanionNames.isNamedLikeImages(Array($0)) }
         let parent: [UInt8]? = named.map { Array(image[..<$0.startIndex]) }
         let isBeside: Bool = parent?.starts(with: lister.prefix.key) != true
         let book: [UInt8] = isBeside ? Array(image[..<(folders.last?.endIndex ?? 0)]) : parent ?? []
@@ -50,7 +51,7 @@ struct ListedCompanions {
             add(page)
             guard page.continuationToken != nil, let last = page.objects.last?.key else { return }
             let folder: ArraySlice<UInt8> = last.dropFirst(book.count).prefix { $0 != Self.slash }
-            let isSkipped: Bool = folder.endIndex < last.endIndex && CompanionFinder.rank(of: folder) == nil
+            let isSkipped: Bool = folder.endIndex < last.endIndex && CompanionNames.rank(of: folder) == nil
             after = isSkipped ? last[..<folder.endIndex] + [Self.slash + 1] : last
         }
     }

@@ -1,9 +1,10 @@
 // Which pages an archive has: those of its images and documents, in the natural order of their names.
 //
-// Invariant: a member is a page, a page that fails, or named as passed over. Only system files, such as ._* and Thumbs.db, go
-// unmentioned.
+// Invariant: a member is a page, a page that fails, the existing OCR of a page, or named as passed over. Only system files, such
+// as ._* and Thumbs.db, go unmentioned.
 
 import ClusterModel
+import PageFormats
 import PageModel
 
 struct ArchiveIndex {
@@ -23,6 +24,8 @@ struct ArchiveIndex {
         var pageCount: Int = 1
         /// Why it cannot be read. It then takes the place of one page.
         var failure: Failure?
+        /// Its existing OCR, which is in the same archive.
+        var companion: (name: String, location: Location)?
     }
 
     /// Members of an archive and of those inside it.
@@ -46,6 +49,8 @@ struct ArchiveIndex {
     /// The first reason why members may be missing.
     private(set) var damage: String?
     private var passedOver: [String] = []
+    /// Those of them that are ALTO, PAGE or hOCR.
+    private var readings: [Entry] = []
     private var memberCount: Int = 0
     private var expandedByteCount: Int = 0
     private let limits: RecognitionLimits
@@ -58,9 +63,10 @@ struct ArchiveIndex {
         entries = try scan(bytes, as: format, path: [], prefix: "")
         for entry in entries { pageEnds.append(pageCount + entry.pageCount) }
         guard !entries.isEmpty else {
-            throw Failure(
-                .unsupportedFormat, "the \(format.rawValue) archive holds no image" + (remark.map { "; \($0)" } ?? ""))
+            let others: String = remark(readsOCR: false).map { "; \($0)" } ?? ""
+            throw Failure(.unsupportedFormat, "the \(format.rawValue) archive holds no image\(others)")
         }
+        if !readings.isEmpty { pair() }
         guard pageCount <= limits.maximumPages else {
             throw Failure(.tooManyPages, "the archive has more than \(limits.maximumPages) pages ([limits] max_pages)")
         }
@@ -75,10 +81,26 @@ struct ArchiveIndex {
     }
 
     /// Names the members that were passed over; nil if none was.
-    var remark: String? {
+    func remark(readsOCR: Bool) -> String? {
+        let paired = Set(readsOCR ? entries.compactMap(\.companion?.name) : [])
+        let passedOver: [String] = passedOver.filter { !paired.contains($0) }
         guard !passedOver.isEmpty else { return nil }
         let names: String = passedOver.prefix(5).joined(separator: ", ") + (passedOver.count > 5 ? ", …" : "")
         return "members that are not images (\(passedOver.count)): \(names)"
+    }
+
+    /// Gives each image the OCR that it would have if the archive were unpacked.
+    private mutating func pair() {
+        func path(_ entry: Entry) -> [UInt8] { RawPath.absolute(Array(entry.name.utf8), base: [RawPath.slash]) }
+        let byPath = Dictionary(readings.map { (path($0), $0) }) { _, last in last }
+        var names = CompanionNames()
+        for path in byPath.keys { names.add(path) }
+        for (index, entry) in entries.enumerated() where !CompanionNames.isDocument(path(entry)) {
+            guard let found = names.search(path(entry), { byPath[$0] }), let location = found.path.last,
+                found.path.dropLast() == entry.path.dropLast()
+            else { continue }
+            entries[index].companion = (found.name, location)
+        }
     }
 
     private mutating func scan(
@@ -171,6 +193,12 @@ struct ArchiveIndex {
             guard error.code != .outOfMemory else { throw error }
             guard isNamedAsImage || format?.isArchive == false || error.code == .undecodable else {
                 passedOver.append(entry.name)
+                if CompanionNames.mayBeOCR(member.nameBytes),
+                    (try? reader.read(into: content, limit: PageMarkup.headByteCount)) != nil,
+                    !PageMarkup.isUnrelated(EncodedText.utf8(Array(content.bytes)))
+                {
+                    readings.append(entry)
+                }
                 return []
             }
             entry.failure = error

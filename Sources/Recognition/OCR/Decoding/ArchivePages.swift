@@ -1,6 +1,7 @@
 // The members of an archive, each unpacked when one of its pages is asked for.
 
 import ClusterModel
+import PageFormats
 
 /// A member that has been unpacked.
 typealias OpenedMember = (location: ArchiveIndex.Location, content: MemberBytes)
@@ -30,15 +31,7 @@ final class ArchivePages {
         decoder = nil
         opened.removeLast(opened.count - zip(opened, entry.path).prefix { $0.location == $1 }.count)
         for location in entry.path.dropFirst(opened.count) {
-            let outer: UnsafeRawBufferPointer = opened.last?.content.bytes ?? bytes
-            // A ZIP member's own header may lack what the directory says of it.
-            let direct: MemberBytes? =
-                location.offset == nil ? nil : try? content(at: location, in: outer, isDirect: true)
-            if let direct {
-                opened.append((location, direct))
-            } else {
-                opened.append((location, try content(at: location, in: outer, isDirect: false)))
-            }
+            opened.append((location, try content(at: location, in: opened.last?.content)))
         }
         let made = try ImageDecoder(
             opened.last?.content.bytes ?? bytes, pages: .all, resolution: resolution, limits: limits)
@@ -46,14 +39,31 @@ final class ArchivePages {
         return made
     }
 
+    /// The existing OCR of a member, if it has any.
+    func existingOCR(of entry: ArchiveIndex.Entry) throws(Failure) -> ExistingOCR? {
+        guard let (name, location) = entry.companion, try decoder(of: entry).document == nil else { return nil }
+        let read = Result { () throws(Failure) -> [UInt8] in
+            guard location.byteCount ?? 0 <= Companion.fileByteLimit else { throw Failure(.tooManyBytes, "") }
+            let member: MemberBytes = try content(at: location, in: opened.dropLast().last?.content)
+            return withExtendedLifetime(member) { Array(member.bytes) }
+        }
+        return ExistingOCR(name: name, imageName: entry.name, read)
+    }
+
+    /// - Parameter outer: the inner archive that has the member; nil for the file itself.
+    private func content(at location: ArchiveIndex.Location, in outer: MemberBytes?) throws(Failure) -> MemberBytes {
+        // A ZIP member's own header may lack what the directory says of it.
+        if location.offset != nil, let direct = try? content(at: location, in: outer, isDirect: true) { return direct }
+        return try content(at: location, in: outer, isDirect: false)
+    }
+
     /// - Parameter isDirect: whether to begin at the member's header, instead of passing all before it.
-    private func content(at location: ArchiveIndex.Location, in outer: UnsafeRawBufferPointer, isDirect: Bool)
-        throws(Failure)
+    private func content(at location: ArchiveIndex.Location, in outer: MemberBytes?, isDirect: Bool) throws(Failure)
         -> MemberBytes
     {
         let reader = try ArchiveReader(
-            outer, as: location.kind, from: isDirect ? location.offset : nil,
-            checkpoints: opened.isEmpty ? index.checkpoints : nil)
+            outer?.bytes ?? bytes, as: location.kind, from: isDirect ? location.offset : nil,
+            checkpoints: outer == nil ? index.checkpoints : nil)
         var member: ArchiveReader.Member?
         repeat { member = try reader.next() } while !isDirect && member.map({ $0.index < location.index }) == true
         let (content, changed) = (MemberBytes(), Failure(.undecodable, "the archive has changed"))

@@ -14,6 +14,21 @@ struct ExistingPages {
     private var readings: [PageMarkup.Reading] = []
     /// Why it has no pages.
     private(set) var problem: String?
+    /// The number of its first page in the job's file.
+    private var firstPage: Int = 1
+
+    /// That of the member of an archive which has a page; nil if it has none.
+    init?(ofPage number: Int, in archive: ArchivePages, previous: ExistingPages?) throws(Failure) {
+        let (entry, own): (ArchiveIndex.Entry, Int) = archive.index.entry(ofPage: number)
+        if let previous, previous.firstPage == number - own + 1 {
+            self = previous
+            return
+        }
+        guard let file = try archive.existingOCR(of: entry), let pages = ExistingPages(file, pageCount: entry.pageCount)
+        else { return nil }
+        self = pages
+        firstPage = number - own + 1
+    }
 
     /// Nil for a file that is about something else.
     init?(_ file: ExistingOCR, pageCount: Int) {
@@ -34,12 +49,14 @@ struct ExistingPages {
     }
 
     /// A page, counted from 1, in the units of its file.
-    subscript(number: Int) -> Page? { readings.isEmpty ? nil : readings[number - 1].page }
+    subscript(number: Int) -> Page? { readings.isEmpty ? nil : readings[number - firstPage].page }
 
     /// Whether it names an image with another number of the same series. Other names are those before a renaming.
     func namesOtherImage(atPage number: Int) -> Bool {
         func stem(_ path: String) -> Substring { path.split { "/\\".contains($0) }.last?.prefix { $0 != "." } ?? "" }
-        guard let stated = readings[number - 1].image.map(stem), case let own = stem(imageName) else { return false }
+        guard let stated = readings[number - firstPage].image.map(stem), case let own = stem(imageName) else {
+            return false
+        }
         return stated.filter { !$0.isNumber } == own.filter { !$0.isNumber } && stated.count == own.count
             && stated != own
     }
@@ -66,7 +83,6 @@ struct ExistingPages {
         {
             // OCRopus counts from the bottom.
             map = PageMap(a: 1, b: 0, c: 0, d: -1, x: 0, y: height)
-
         }
         if map != .identity { page.move { map.point($0) } }
         let (whole, scale) = (
@@ -100,7 +116,8 @@ struct Sheet {
     }
 
     /// From the header alone; nil for a page that has to be decoded to tell.
-    init?(page number: Int, of file: ImageDecoder, _ profile: Profile) throws(Failure) {
+    init?(page given: Int, of whole: ImageDecoder, _ profile: Profile) throws(Failure) {
+        let (file, number): (ImageDecoder, Int) = try whole.source(ofPage: given)
         try file.check(page: number)
         let (view, directory): (ByteView, TIFFDirectory?) = (
             ByteView(file.bytes).part(0, 4_096), file.directory(ofPage: number)

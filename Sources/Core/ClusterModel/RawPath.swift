@@ -2,8 +2,8 @@
 
 /// Operations on paths that are bytes.
 package enum RawPath {
-    static let slash = UInt8(ascii: "/")
-    static let dot = UInt8(ascii: ".")
+    package static let slash = UInt8(ascii: "/")
+    package static let dot = UInt8(ascii: ".")
 
     /// `path` made absolute against the absolute `base`, with empty, `.` and `..` components resolved without looking
     /// at the disk.
