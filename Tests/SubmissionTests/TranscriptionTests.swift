@@ -59,6 +59,24 @@ import Testing
         #expect(try Transcription(Array(hocr.utf8), name: "a.hocr").pages == ["A&B c\nd e f\n", ""])
     }
 
+    @Test func `FineReader XML gives words from its characters, without their variants`() throws {
+        let characters: [String] = ["a", "b", " ", "<charRecVariants><v>x</v></charRecVariants>\nc"].enumerated().map {
+            "<charParams l='\(10 * $0)' t='5' r='\(10 * $0 + 9)' b='20'>\($1)</charParams>"
+        }
+        let page = try layout(
+            """
+            <document xmlns="http://www.abbyy.com/FineReader_xml/FineReader10-schema-v1.xml">
+            <page width="90" height="60"><block><text><par><line l="0" t="5" r="39" b="20"><formatting>
+            <wordRecVariants><charParams>y</charParams></wordRecVariants>\(characters.joined())</formatting></line>
+            <line l="0" t="30" r="30" b="50"><formatting>d e</formatting></line></par></text></block></page></document>
+            """)
+        #expect(page.lines.map(\.text) == ["ab c", "d e"] && [page.width, page.height] == [90, 60])
+        #expect(page.words.map { [$0.box.left, $0.box.right] } == [[0, 19], [30, 39], [0, 10], [20, 30]])
+        #expect(throws: SubmissionError.self) {
+            try layout("<document><page><par><line>a</line></par></page></document>")
+        }
+    }
+
     private func layout(_ markup: String) throws -> Page {
         try #require(try Transcription(Array(markup.utf8), name: "a.xml").layouts.first)
     }

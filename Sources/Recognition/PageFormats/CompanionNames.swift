@@ -26,7 +26,8 @@ package struct CompanionNames: Sendable {
 
     /// The first one wins.
     private static let endings: [[UInt8]] = [
-        ".page.xml", ".alto.xml", "_alto.xml", ".alto", ".hocr", ".hocr.html", "_hocr.html", ".xml", ".XML", ".html",
+        ".page.xml", ".alto.xml", "_alto.xml", ".alto", ".hocr", ".hocr.html", "_hocr.html", ".abbyy.xml",
+        "_abbyy.xml", ".xml", ".XML", ".html",
     ].map { Array($0.utf8) }
     /// These have their own pages and text.
     private static let documentEndings: [[UInt8]] = [".pdf", ".zip", ".cbz", ".tar", ".tgz", ".gz"].map {
@@ -34,7 +35,7 @@ package struct CompanionNames: Sendable {
     }
     /// Words in the names of folders and file groups. People correct PAGE, and programs derive the others from it.
     private static let readingWords: [Set<Substring>] = [
-        ["page", "pagexml"], ["alto"], ["cor"], ["ocr", "hocr", "fulltext", "text", "xml"],
+        ["page", "pagexml"], ["alto"], ["cor"], ["ocr", "hocr", "abbyy", "fulltext", "text", "xml"],
     ]
     private static let imageWords: Set<Substring> = Set(
         "img image images scan scans tif tiff jpg jpeg jp png master masters max default".split(separator: " "))

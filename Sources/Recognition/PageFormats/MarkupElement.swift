@@ -26,7 +26,8 @@ struct MarkupElement {
             }
             box = PageBox(through: Self.points(outline["points"] ?? outline["POINTS"]) + older)
         } else {
-            guard case let sides = property("bbox"), sides.count == 4 else { return nil }
+            let sides: [Double] = self["l"] == nil ? property("bbox") : ["l", "t", "r", "b"].compactMap(number)
+            guard sides.count == 4 else { return nil }
             box = PageBox(left: sides[0], top: sides[1], right: sides[2], bottom: sides[3])
         }
         return min(box.width, box.height) >= 0 && max(box.width, box.height) > 0 ? box : nil

@@ -1,4 +1,4 @@
-// Reads ALTO, PAGE and hOCR into the page model, with the words as they are printed: a hyphenated one stays in two parts.
+// Reads ALTO, PAGE, hOCR and FineReader XML into the page model. A hyphenated word stays in two parts, as it is printed.
 //
 // Programs save these formats with parts missing, so only the text is required. What has no box gets a part of its parent's.
 
@@ -10,6 +10,7 @@ package enum PageMarkup: String, Sendable {
     case alto = "ALTO"
     case page = "PAGE XML"
     case hocr = "hOCR"
+    case fineReader = "FineReader XML"
 
     /// One page of a file.
     package struct Reading: Hashable, Sendable {
@@ -33,11 +34,12 @@ package enum PageMarkup: String, Sendable {
     package init?(of text: some Collection<UInt8>) {
         let head: [UInt8] = Array(text.drop { $0 <= 0x20 }.prefix(Self.headByteCount))
         guard head.first == UInt8(ascii: "<") else { return nil }
-        let formats: [String: Self] = ["alto": .alto, "pcgts": .page, "html": .hocr]
+        let formats: [String: Self] = ["alto": .alto, "pcgts": .page, "html": .hocr, "document": .fineReader]
         for start in head.indices where head[start] == UInt8(ascii: "<") {
             let tag: ArraySlice<UInt8> = head[(start + 1)...].prefix { $0 > 0x20 && !"<>/".utf8.contains($0) }
             let name: ArraySlice<UInt8> = tag.split(separator: UInt8(ascii: ":")).last ?? []
             guard let format = formats[String(decoding: name, as: UTF8.self).lowercased()] else { continue }
+            if format == .fineReader, head[start...].firstRange(of: "FineReader".utf8) == nil { continue }
             self = format
             return
         }
@@ -53,9 +55,10 @@ package enum PageMarkup: String, Sendable {
     /// The pages of a text in UTF-8; one or more.
     package func readings(of text: [UInt8]) throws(XMLReader.Malformed) -> [Reading] {
         let root = try MarkupElement(self == .hocr ? Self.body(ofHTML: text) : text)
-        let pages: [MarkupElement] = root.outermost { self == .hocr ? $0.isOfClass("ocr_page") : $0.name == "Page" }
+        let tag: String = self == .fineReader ? "page" : "Page"
+        let pages: [MarkupElement] = root.outermost { self == .hocr ? $0.isOfClass("ocr_page") : $0.name == tag }
         guard !pages.isEmpty else {
-            throw XMLReader.Malformed(text: "it has no \(self == .hocr ? "ocr_page" : "<Page>")")
+            throw XMLReader.Malformed(text: "it has no \(self == .hocr ? "ocr_page" : "<\(tag)>")")
         }
         guard root.outermost(where: { $0.name == "String" && $0["CONTENT"] == nil }).isEmpty else {
             throw XMLReader.Malformed(text: "a <String> has no CONTENT")
@@ -65,8 +68,9 @@ package enum PageMarkup: String, Sendable {
         return pages.enumerated().map { index, element in
             let size: PageBox = element.box ?? PageBox(around: [])
             var page = Page(
-                number: index + 1, width: Int(element.number("WIDTH") ?? element.number("imageWidth") ?? size.right),
-                height: Int(element.number("HEIGHT") ?? element.number("imageHeight") ?? size.bottom),
+                number: index + 1,
+                width: Int(["WIDTH", "imageWidth", "width"].compactMap(element.number).first ?? size.right),
+                height: Int(["HEIGHT", "imageHeight", "height"].compactMap(element.number).first ?? size.bottom),
                 resolution: unit == "mm10" ? 254 : unit == "inch1200" ? 1_200 : 0)
             let whole = PageBox(left: 0, top: 0, right: Double(page.width), bottom: Double(page.height))
             page.regions =
@@ -74,6 +78,7 @@ package enum PageMarkup: String, Sendable {
                 case .alto: element.all("TextBlock", orElse: "TextLine").map { Self.region(ofALTO: $0, in: whole) }
                 case .page: Self.regions(ofPAGE: element, in: whole)
                 case .hocr: Self.regions(ofHOCR: element, in: whole)
+                case .fineReader: element.all("par").map { Self.region(ofFineReader: $0, in: whole) }
                 }
             page.regions.removeAll { $0.paragraphs.allSatisfy(\.lines.isEmpty) }
             let lines: [Line] = page.lines
@@ -104,6 +109,21 @@ package enum PageMarkup: String, Sendable {
             return Line(parts, box: line.box, orElse: row, baseline: MarkupElement.points(line["BASELINE"]))
         }
         return Region(box: box, paragraphs: [Paragraph(lines: lines)])
+    }
+
+    /// Its characters have boxes, unless the file was saved without them.
+    private static func region(ofFineReader paragraph: MarkupElement, in page: PageBox) -> Region {
+        let lines: [Line] = paragraph.all("line").compactMap { line in
+            let characters: [MarkupPart] = line.all("charParams", orElse: "wordRecVariants")
+                .filter { $0.name == "charParams" }
+                .map { MarkupPart($0.children.filter(\.name.isEmpty).map(\.text).joined().trimmed, $0.box, nil) }
+            let words: [MarkupPart] = characters.split(whereSeparator: \.text.isEmpty).map {
+                MarkupPart($0.map(\.text).joined(), PageBox(around: $0.compactMap(\.box)), nil)
+            }
+            let parts: [MarkupPart] = characters.isEmpty ? [MarkupPart(line.text, nil, nil)] : words
+            return Line(parts, box: line.box, orElse: page, baseline: [])
+        }
+        return Region(box: PageBox(around: lines.map(\.box)), paragraphs: [Paragraph(lines: lines)])
     }
 
     /// Regions that the reading order lacks come last.
