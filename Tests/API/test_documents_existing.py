@@ -210,7 +210,7 @@ class ExistingOCRTests(DocumentTest):
             self.assertEqual([MARK in row["text"] for row in rows], [True, False, False, False, True])
             self.assertRegex(file["remark"], r"not images \(2\)")
             self.assertRegex(file["remark"], "b/1.xml was not used: it is not valid ALTO")
-        self.assertIn("r\u0119gister", rows[3]["text"])
+            self.assertRegex(file["remark"], "alto/1.xml was not used: its encoding")
         self.assertNotIn(MARK, self.ocr("run", made, "--quality", "plain").stdout)
 
     def test_a_file_that_does_not_fit_costs_no_page_and_is_named(self) -> None:

@@ -32,7 +32,7 @@ struct METSDocument {
 
     init(_ document: [UInt8], name: String) throws(SubmissionError) {
         self.name = name
-        var reader = XMLReader(LegacyText.xml(document))
+        var reader = XMLReader(LegacyText.xml(document) ?? document)
         var (openGroups, open) = ([FileGroup()], [Division]())
         var groupCount: Int = 0
         var (sequenceDepth, lastOrder): (Int, Int) = (0, .min)

@@ -15,13 +15,15 @@ package enum LegacyText {
         "€\u{FFFD}‚ƒ„…†‡ˆ‰Š‹Œ\u{FFFD}Ž\u{FFFD}\u{FFFD}‘’“”•–—˜™š›œ\u{FFFD}žŸ".unicodeScalars)
 
     /// An XML document in UTF-8. One that is valid UTF-8 stays as it is, because editors leave an outdated declaration.
-    package static func xml(_ given: [UInt8]) -> [UInt8] {
+    /// Nil if it needs a converter that this process lacks. A worker's sandbox loads none.
+    package static func xml(_ given: [UInt8]) -> [UInt8]? {
         let bytes: [UInt8] = EncodedText.utf8(given)
         guard String(validating: bytes, as: UTF8.self) == nil else { return bytes }
         let declaration: [Substring] = String(decoding: bytes.prefix { $0 != UInt8(ascii: ">") }, as: UTF8.self)
             .split { $0.isWhitespace || "=\"'".contains($0) }
-        let declared: Substring? = declaration.drop { $0 != "encoding" }.dropFirst().first
-        return declared.flatMap { converted(bytes, from: String($0)) } ?? reading(bytes).map { Array($0.utf8) } ?? bytes
+        let declared: String = declaration.drop { $0 != "encoding" }.dropFirst().first?.lowercased() ?? "utf-8"
+        let isWestern: Bool = ["utf-8", "us-ascii", "iso-8859-1", "latin1", "windows-1252"].contains(declared)
+        return isWestern ? reading(bytes).map { Array($0.utf8) } ?? bytes : converted(bytes, from: declared)
     }
 
     /// Nil if this system lacks the encoding, or if the bytes are not valid in it.
@@ -54,7 +56,9 @@ extension ExistingOCR {
     package init(name: String, imageName: String, _ read: Result<[UInt8], Failure>) {
         self.init(name: name, imageName: imageName)
         switch read {
-        case .success(let saved): bytes = Array(LegacyText.xml(saved).prefix(Companion.fileByteLimit))
+        case .success(let saved):
+            bytes = Array(LegacyText.xml(saved)?.prefix(Companion.fileByteLimit) ?? [])
+            if bytes.isEmpty { problem = "its encoding cannot be read here; save it as UTF-8" }
         case .failure(let failure):
             let limit: String = "it is larger than \(Companion.fileByteLimit >> 20) MiB"
             problem = failure.code == .tooManyBytes ? limit : failure.detail
