@@ -28,6 +28,7 @@ import cold_start
 import document_costs
 import engine_jobs
 import exact_pages
+import existing_ocr
 import export_jobs
 import fleet_jobs
 import historical_print
@@ -239,6 +240,7 @@ PARTS: dict[str, Callable[[Settings, Report], None]] = {
     "quality": text_quality.add_rows,
     "adapt": adapted_models.add_rows,
     "fraktur": historical_print.add_rows,
+    "existing": existing_ocr.add_rows,
     "pdf": pdf_documents.add_rows,
     "documents": document_costs.add_rows,
     "delivery": pdf_delivery.add_rows,

@@ -91,4 +91,4 @@ class Fetching(unittest.TestCase):
         self.assertEqual(len({(source.set, source.file) for source in sources}), len(sources))
         for source in sources:
             self.assertRegex(f"{source.commit} {source.sha256} {source.file}",
-                             r"^[0-9a-f]{40} [0-9a-f]{64} (images|truth|tuning|held-out)/[\w.-]+$")
+                             r"^[0-9a-f]{40} [0-9a-f]{64} (images|truth|ocr|tuning|held-out)/[\w.-]+$")
