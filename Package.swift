@@ -439,7 +439,7 @@ let package = Package(
             uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore Reports Results"),
         tests("Tests/ExternalTests", uses: "node"),
         tests("Tests/HandwritingTests", uses: "Handwriting PageModel"),
-        tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
+        tests("Tests/ImageSourcesTests", uses: "ClusterModel ImageSources"),
         tests(
             "Tests/LedgerTests",
             uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite SearchWords ledger-crasher"),

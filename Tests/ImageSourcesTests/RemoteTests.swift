@@ -1,7 +1,7 @@
 // Images in stores and on web servers, which every node reads by itself.
 
-import CShims
 import ClusterModel
+import Glibc
 import TestHarness
 import Testing
 
@@ -29,7 +29,7 @@ import Testing
         let source = try node().open(1, job).get()
         #expect(source.way == .remote && source.memoryByteCount == 5_000)
         #expect(bytes(source) == pattern(5_000))
-        #expect(memory_file_is_sealed(source.descriptor) == 1)
+        #expect(pwrite(source.descriptor, "x", 1, 0) == -1 && ftruncate(source.descriptor, 0) == -1)
         #expect(store.asked == [job.source] && store.fingerprints == [job.fingerprint])
         #expect(network.reads.isEmpty)
     }

@@ -1,6 +1,5 @@
 // Where a job's bytes come from.
 
-import CShims
 import ClusterModel
 import Foundation
 import Glibc
@@ -51,7 +50,7 @@ import Testing
         #expect(source.way == .fetched(from: nodeID(1)))
         #expect(source.memoryByteCount == 5_000)
         #expect(bytes(source) == pattern(5_000))
-        #expect(memory_file_is_sealed(source.descriptor) == 1)
+        #expect(pwrite(source.descriptor, "x", 1, 0) == -1 && ftruncate(source.descriptor, 0) == -1)
         #expect(write(source.descriptor, [1], 1) == -1)
         #expect(ftruncate(source.descriptor, 0) == -1)
         var facts = stat()
