@@ -29,6 +29,8 @@ package final class Recogniser {
     private var soundDetectors: Set<String> = []
     /// Digests of what `auto…` chooses from, by specification.
     private var candidateDigests: [String: String] = [:]
+    /// What the latest job could choose from. Listing the models costs as much as converting a page.
+    private var choices: (key: [String], folder: ModelFileInfo?, models: [NamedModel]) = ([], nil, [])
     /// Those of the current job.
     private var lists = WordLists()
     private var knownFiles = KnownFiles()
@@ -129,8 +131,13 @@ package final class Recogniser {
             try LanguageSpecification.isAutomatic(language)
             ? LanguageCandidates.digest(
                 ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
-        let choices: [NamedModel] =
-            candidates == nil ? [] : LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
+        let (key, folder) = ([language, directory] + profile.autoLanguages, ModelDirectory.facts(ofPath: directory))
+        if candidates != nil, (key, folder) != (self.choices.key, self.choices.folder) {
+            self.choices = (
+                key, folder, LanguageCandidates.models(language, in: directory, recorded: profile.autoLanguages)
+            )
+        }
+        let choices: [NamedModel] = candidates == nil ? [] : self.choices.models
         let isImage: Bool = decoder.document == nil && decoder.archive == nil
         var existing: ExistingPages? = existing.flatMap {
             isImage ? ExistingPages($0, pageCount: decoder.pageCount) : nil
