@@ -202,6 +202,23 @@ class Files(DocumentTest):
         for written in (self.folder / "out").rglob("*.iiif.*"):
             self.assertNotIn("secret", written.read_text())
 
+        # The batch remembers them without its manifest, also after a correction.
+        self.ocr("submit", "book.json", *self.batch)
+        self.ocr("wait", *self.batch)
+        (self.folder / "book.json").unlink()
+        self.ocr("export", *self.batch, "-o", "text", "--format", "text")
+        for text in (self.folder / "text").rglob("*.txt"):
+            text.write_text(text.read_text() + "Postscript\n")
+        self.ocr("correct", *self.batch, "text")
+        self.ocr("export", *self.batch, "-o", "pages", "--format", "iiif")
+        exported = [json.loads(file.read_text()) for file in (self.folder / "pages").rglob("*.iiif.json")]
+        manifests = [checked(found) for found in exported if found["type"] == "Manifest"]
+        served = self.node.json("GET", f"/v1/iiif/batch/{self.batch[1]}/manifest")
+        self.assertEqual(len(manifests), 2)
+        for name in "rights", "requiredStatement":
+            for resource in (*manifests, checked(served), *served["items"]):
+                self.assertEqual(resource[name], manifest[name])
+
         # Our own manifest is one of version 3.
         self.ocr("run", path, "--to", "again", "--format", "iiif,text", "--join", path)
         [again] = (json.loads(path.read_text()) for path in (self.folder / "again").rglob("*.iiif.json.iiif.json"))

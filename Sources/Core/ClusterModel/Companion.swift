@@ -1,4 +1,5 @@
-// Where the existing OCR of a job's image is (docs/guides/existing-ocr.md). The cores pass it on as bytes.
+// What comes with a job's image: where its existing OCR is (docs/guides/existing-ocr.md), and the terms of use that its IIIF
+// manifest states. The cores pass both on as bytes.
 
 /// An ALTO, PAGE or hOCR file that belongs to an image.
 package struct Companion: Hashable, Sendable {
@@ -24,12 +25,22 @@ package struct Companion: Hashable, Sendable {
         guard bytes.count > Self.headByteCount, bytes[0] == Self.version else { return nil }
         func number(at start: Int) -> Int64 { bytes[start..<start + 8].reduce(0) { $0 << 8 | Int64($1) } }
         self.init(
-            SourceReference(bytes: Array(bytes[Self.headByteCount...])),
+            SourceReference(bytes: Array(bytes[Self.headByteCount...].prefix { $0 != 0 })),
             number(at: 1) < 0 ? nil : SourceFingerprint(byteCount: number(at: 1), modifiedNanoseconds: number(at: 9)))
     }
 
-    /// As `JobSpecification.companion` has it.
-    package var stored: [UInt8] {
+    /// The value of `JobSpecification.companion`.
+    package static func stored(_ companion: Companion?, terms: String) -> [UInt8] {
+        (companion?.stored ?? []) + (terms.isEmpty ? [] : [0] + terms.utf8)
+    }
+
+    /// The terms in such a value, as members of a IIIF resource in JSON; empty if it has none.
+    package static func terms(in bytes: [UInt8]) -> String {
+        let start: Int = Companion(stored: bytes).map { headByteCount + $0.source.bytes.count } ?? 0
+        return String(decoding: bytes.dropFirst(start + 1), as: UTF8.self)
+    }
+
+    private var stored: [UInt8] {
         let numbers: [Int64] = [fingerprint?.byteCount ?? -1, fingerprint?.modifiedNanoseconds ?? 0]
         return [Self.version] + numbers.flatMap { withUnsafeBytes(of: $0.bigEndian) { Array($0) } } + source.bytes
     }

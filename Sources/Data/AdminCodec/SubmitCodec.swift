@@ -12,7 +12,7 @@ extension Ocr_V1_SubmitEntry {
         source = Data(entry.source.bytes)
         if let language = entry.language { self.language = language }
         if let priority = entry.priority { self.priority = Int32(clamping: priority) }
-        if let found = entry.companion { companion = Data(found.stored) }
+        companion = Data(Companion.stored(entry.companion, terms: entry.terms))
         guard let fingerprint = entry.fingerprint else { return }
         byteCount = fingerprint.byteCount
         modifiedNanoseconds = fingerprint.modifiedNanoseconds

@@ -102,9 +102,7 @@ package struct SourceResolver: Sendable {
         /// job's path. Blocks.
         package var firstJob: @Sendable (JobSpecification) -> (key: JobKey, isOrigin: Bool)? = { _ in nil }
 
-        package init(
-            replicas: @escaping @Sendable (JobKey) -> [NodeID], name: @escaping @Sendable (NodeID) -> String
-        ) {
+        package init(replicas: @escaping @Sendable (JobKey) -> [NodeID], name: @escaping @Sendable (NodeID) -> String) {
             self.replicas = replicas
             self.name = name
         }

@@ -42,9 +42,7 @@ final class SourceDocuments {
     /// Takes the next row, those of a source one after the other.
     ///
     /// - Parameter deliver: gets the documents of the source before, if all of its pages have ended.
-    func add(
-        _ record: ExportRecord, _ deliver: (Finished) throws(ExportError) -> Void
-    ) throws(ExportError) {
+    func add(_ record: ExportRecord, _ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
         if let last = rows.last, last.document != record.document { try end(deliver) }
         for part in parts { try part.document.append(record) }
         if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }

@@ -1,6 +1,7 @@
 // How far a recognised text is from its transcription. `plan --truth` and `make bench` both score with this
 // (docs/guides/cost.md#measure-accuracy-on-your-own-pages).
 
+import ClusterModel
 import SystemSupport
 
 /// The accuracy of one page, or of several together.

@@ -47,6 +47,9 @@ enum BookManifest {
         }
         var book = BookPages(name: name, pages: pages)
         book.unreadParts = manifest.unreadParts
+        for (page, terms) in zip(pages, manifest.terms) {
+            for image in page[0] ?? [] { book.terms[image.source] = terms }
+        }
         // The OCR of a canvas with several images is of none of them.
         for (page, urls) in zip(pages, manifest.readings) where page[0]?.count == 1 && !urls.isEmpty {
             for image in page[0] ?? [] {

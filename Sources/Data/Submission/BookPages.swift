@@ -75,6 +75,8 @@ package struct BookPages: Sendable {
     package internal(set) var companions: [SourceReference: [String]] = [:]
     /// Those of them that may be ALTO, PAGE or hOCR, the most promising first.
     var readings: [SourceReference: [SourceReference]] = [:]
+    /// See `Companion.terms`.
+    var terms: [SourceReference: String] = [:]
     /// Whether a batch has all these images, so that groups of one size and format were submitted together on purpose.
     private(set) var isRestricted: Bool = false
 

@@ -32,9 +32,7 @@ package protocol RemoteListing: Sendable {
 package struct NoRemoteListing: RemoteListing {
     package init() {}
 
-    package func list(
-        _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
-    ) throws(SubmissionError) {
+    package func list(_ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool) throws(SubmissionError) {
         guard let first = prefixes.first else { return }
         throw SubmissionError("\(first.text) cannot be listed here")
     }

@@ -41,9 +41,7 @@ extension SourceFeed {
     }
 
     /// Passes one object or file to `body` without accessing it.
-    func giveRemote(
-        _ given: SourceReference, language: String?, priority: Int?, _ body: (FeedItem) -> Bool
-    ) -> Bool {
+    func giveRemote(_ given: SourceReference, language: String?, priority: Int?, _ body: (FeedItem) -> Bool) -> Bool {
         let source = Self.written(given)
         func fail(_ reason: String) -> Bool {
             body(.failed(source: source.withoutSecrets, Failure(.objectMissing, reason)))

@@ -17,6 +17,8 @@ package struct SourceEntry: Hashable, Sendable {
     package internal(set) var isUnidentified: Bool = false
     /// Its existing OCR.
     package var companion: Companion?
+    /// See `Companion.terms`.
+    package var terms: String = ""
 
     package init(
         source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?,
@@ -58,6 +60,7 @@ package enum FeedItem: Hashable, Sendable {
     package func paired(by finder: inout CompanionFinder, in book: BookPages? = nil) -> FeedItem {
         guard case .entry(var entry) = self else { return self }
         entry.companion = finder.companion(of: entry.source, listed: book?.readings[entry.source] ?? [])
+        entry.terms = book?.terms[entry.source] ?? ""
         return .entry(entry)
     }
 
@@ -283,9 +286,7 @@ package struct SourceFeed: Sendable {
         }
     }
 
-    func entry(
-        _ path: [UInt8], _ fingerprint: SourceFingerprint?, language: String?, priority: Int?
-    ) -> SourceEntry {
+    func entry(_ path: [UInt8], _ fingerprint: SourceFingerprint?, language: String?, priority: Int?) -> SourceEntry {
         SourceEntry(
             source: SourceReference(bytes: path), language: language ?? rules.language(for: path), priority: priority,
             fingerprint: fingerprint)

@@ -57,9 +57,7 @@ struct TableDialect {
     private static func isExact(_ name: String) -> Bool { name.lowercased() == ListColumn.source.rawValue }
 
     /// The first rows that are not empty, and the line on which each begins.
-    private static func rows(
-        _ beginning: [UInt8], _ separator: UInt8
-    ) -> [(line: Int, names: [String])] {
+    private static func rows(_ beginning: [UInt8], _ separator: UInt8) -> [(line: Int, names: [String])] {
         var reader = CSVReader(ByteSource(bytes: beginning), separator: separator)
         var rows: [(line: Int, names: [String])] = []
         while rows.count < headerRowCount, let (row, line) = try? reader.next() {
@@ -70,9 +68,7 @@ struct TableDialect {
         return rows
     }
 
-    private static func complaint(
-        about tables: [[(line: Int, names: [String])]], name: String
-    ) -> SubmissionError {
+    private static func complaint(about tables: [[(line: Int, names: [String])]], name: String) -> SubmissionError {
         // The separator that parts the first row into most is the one that was meant.
         guard let first = tables.compactMap(\.first).max(by: { $0.names.count < $1.names.count }) else {
             return SubmissionError("the manifest \(name) has no header line", hint: headerHint)

@@ -43,9 +43,7 @@ package struct ChangeResult: Sendable {
 
 extension AdminClient {
     /// Queues the failed and cancelled jobs again, and has missing PDFs made.
-    package func retry(_ selection: JobSelection, onlyFailed: Bool = false)
-        async throws -> ChangeResult
-    {
+    package func retry(_ selection: JobSelection, onlyFailed: Bool = false) async throws -> ChangeResult {
         var request = Ocr_V1_RetryRequest()
         if let batch = selection.batch { request.batch = batch }
         (request.jobs, request.sources) = (selection.ids, selection.sources.map { Data($0) })
@@ -54,9 +52,7 @@ extension AdminClient {
     }
 
     /// Cancels the pending jobs.
-    package func cancel(_ selection: JobSelection) async throws
-        -> ChangeResult
-    {
+    package func cancel(_ selection: JobSelection) async throws -> ChangeResult {
         var request = Ocr_V1_CancelRequest()
         if let batch = selection.batch { request.batch = batch }
         (request.jobs, request.sources) = (selection.ids, selection.sources.map { Data($0) })

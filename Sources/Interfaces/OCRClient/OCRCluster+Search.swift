@@ -2,7 +2,6 @@
 
 import ClusterModel
 import GRPCCore
-import Results
 internal import Wire
 
 /// A page that matches a query.

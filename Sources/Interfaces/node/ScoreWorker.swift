@@ -1,5 +1,6 @@
 // The scoring of `plan --truth` for `make bench`, which recognises the pages itself (Benchmarks/text_quality.py).
 
+import ClusterModel
 import FoundationEssentials
 import Results
 import Submission

@@ -29,9 +29,7 @@ package struct InstalledLanguages: Sendable {
     package func lineModels() -> [String] { workers.lineModel()?.names ?? [] }
 
     /// Why a specification cannot be used with a set of models and what to do about it; nil when it can.
-    package func complaint(
-        about specification: String, models: Profile.ModelSet
-    ) -> (message: String, hint: String)? {
+    package func complaint(about specification: String, models: Profile.ModelSet) -> (message: String, hint: String)? {
         guard let names = LanguageSpecification.names(in: specification) else {
             return ("'\(specification)' is not valid", "join language codes with '+', for example deu+eng")
         }

@@ -97,9 +97,7 @@ package final class StepLoop: Sendable {
     }
 
     /// Starts the thread; returns when the ledger is open and the first step is committed.
-    package func start(
-        _ open: @escaping @Sendable () throws(LedgerError) -> Parts
-    ) async throws(LedgerError) {
+    package func start(_ open: @escaping @Sendable () throws(LedgerError) -> Parts) async throws(LedgerError) {
         let started = Latch<Result<Void, LedgerError>>()
         OSThread.start("ledger") { [self] in
             do throws(LedgerError) {

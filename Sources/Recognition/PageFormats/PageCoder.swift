@@ -25,8 +25,8 @@ extension StoredPage {
 }
 
 private struct PageCoder {
-    /// Version 1 lacks the alternatives of words, and the source `handwriting`.
-    private static let version: UInt64 = 2
+    /// Version 1 lacks the alternatives of words, and the source `handwriting`. Version 2 lacks the terms of use.
+    private static let version: UInt64 = 3
     private static let nameByteLimit: Int = 1 << 10
     /// A longer word is spelt out.
     private static let wordByteLimit: Int = 128
@@ -63,6 +63,7 @@ private struct PageCoder {
         try code(&stored.geometry.shown, expected: usual.shown)
         stored.geometry.rotationDegrees = 90 * (try bits.number(stored.geometry.rotationDegrees / 90, limit: 3))
         try code(&stored.layer)
+        if version >= 3 { try bits.text(&stored.terms) }
     }
 
     private mutating func code(_ layer: inout PageLayer) throws(CodingFailure) {

@@ -8,6 +8,8 @@ package struct StoredPage: Hashable, Sendable {
     package var geometry: PageGeometry
     /// How its text layer joins the original. It has no operators yet.
     package var layer: PageLayer
+    /// Of its image; see `Companion.terms`.
+    package var terms: String = ""
 
     /// - Parameter geometry: nil for a page that was read as it is shown.
     package init(_ page: Page, geometry: PageGeometry? = nil, layer: PageLayer = PageLayer()) {

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import OCR
+import PageFormats
 import WorkerPool
 import Readers
 import Wire
@@ -103,6 +104,11 @@ package struct RecognitionWorker: WorkerRecogniser {
             }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.maximumPages : 0)) },
             pictureSidePixels: request.pictureSidePixels,
             picture: !hasFallback || isSecond ? nil : { request.progress.picture(of: $0, $1) })
+        for index in recognition.pages.indices where !request.terms.isEmpty {
+            guard var stored = recognition.pages[index].stored else { continue }
+            stored.terms = request.terms
+            recognition.pages[index].model = stored.encode(text: recognition.pages[index].text) ?? []
+        }
         for index in recognition.pages.indices where hasFallback { recognition.pages[index].requestFallback() }
         let result = JobResult(
             pages: recognition.pages, sourceSHA256: recognition.sourceSHA256, engine: recognition.engine,

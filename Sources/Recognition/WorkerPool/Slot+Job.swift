@@ -44,7 +44,7 @@ extension Slot {
             pages: assignment.specification.pages, limits: configuration.limits, engine: engineUse(for: assignment),
             isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment),
             pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0,
-            existingOCR: file.existingOCR)
+            existingOCR: file.existingOCR, terms: Companion.terms(in: assignment.specification.companion))
         worker.child.forgetErrors()
         let clock = PageClock(configuration, pid: worker.pid)
         // The worker gets its own copy of the descriptor, which `source` keeps open until then.

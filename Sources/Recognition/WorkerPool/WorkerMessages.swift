@@ -55,7 +55,8 @@ package struct LostPage: Codable, Hashable, Sendable {
 /// One job for a worker; the image's descriptor travels beside it, its name does not.
 package struct WorkerRequest: Codable, Hashable, Sendable {
     private enum CodingKeys: CodingKey {
-        case language, profile, pages, limits, engine, isRepeated, lostPages, pictureSidePixels, step, existingOCR
+        case language, profile, pages, limits, engine, isRepeated, lostPages, pictureSidePixels, step, existingOCR,
+            terms
     }
 
     package var language: String
@@ -80,6 +81,8 @@ package struct WorkerRequest: Codable, Hashable, Sendable {
     package var revisedResult: [UInt8] = []
     /// Not together with `revisedResult`.
     package var existingOCR: ExistingOCR?
+    /// For `StoredPage.terms`.
+    package var terms: String = ""
 }
 
 /// What a worker that puts a PDF together does with the file of a request.

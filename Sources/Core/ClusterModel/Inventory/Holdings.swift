@@ -157,7 +157,9 @@ package enum InventoryHash {
         return outer.next()
     }
 
-    package static func of(_ bytes: some Sequence<UInt8>, seed: UInt64 = 0) -> UInt64 {
+    @_specialize(where Bytes == [UInt8])
+    @_specialize(where Bytes == String.UTF8View)
+    package static func of<Bytes: Sequence<UInt8>>(_ bytes: Bytes, seed: UInt64 = 0) -> UInt64 {
         var state: UInt64 = 0xCBF2_9CE4_8422_2325
         for byte in bytes { state = (state ^ UInt64(byte)) &* 0x100_0000_01B3 }
         return of(state, seed)

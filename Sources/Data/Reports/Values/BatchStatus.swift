@@ -1,7 +1,6 @@
 // Batches and their progress. docs/reference/json.md describes each field; nil means unknown.
 
 import ClusterModel
-import Results
 
 /// Numbers of jobs by their state.
 package struct JobCounts: Hashable, Sendable {

@@ -55,14 +55,20 @@ package struct IIIFCanvas {
     ) -> JSONValue {
         let label: [(String, JSONValue)] =
             more.contains { $0.0 == "label" } ? [] : [("label", .label(document.lastName))]
-        return .resource(id, "Manifest", [("@context", context)] + label + more + [("items", .array(canvases))])
+        // Viewers show the terms of the manifest. A page that was not read has none.
+        let read: [JSONValue] = canvases.filter { $0["annotations"] != nil }
+        let terms: [(String, JSONValue)] = ["rights", "requiredStatement"].compactMap { name in
+            guard !more.contains(where: { $0.0 == name }), let first = read.first?[name] else { return nil }
+            return read.allSatisfy { $0[name]?.line == first.line } ? (name, first) : nil
+        }
+        return .resource(id, "Manifest", [("@context", context)] + label + terms + more + [("items", .array(canvases))])
     }
 
     /// - Parameter origin: the canvas of the manifest that its source came from.
     package func json(_ links: Links, label: String, origin: IIIFOrigin.Canvas? = nil) -> JSONValue {
         let size: (width: Int, height: Int) =
             stored.map { ($0.geometry.output.width, $0.geometry.output.height) } ?? origin?.size ?? Self.usualSize
-        var members: [(String, JSONValue)] = origin?.description ?? []
+        var members: [(String, JSONValue)] = origin?.description ?? IIIFOrigin.description(ofTerms: stored?.terms ?? "")
         if !members.contains(where: { $0.0 == "label" }) { members.append(("label", .label(label))) }
         members += [("width", JSONValue(size.width)), ("height", JSONValue(size.height))]
         let own: [JSONValue] = origin?.services ?? []

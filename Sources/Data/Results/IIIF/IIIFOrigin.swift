@@ -39,6 +39,12 @@ package struct IIIFOrigin: Sendable {
         }
     }
 
+    /// The members that `StoredPage.terms` stand for.
+    static func description(ofTerms terms: String) -> [(String, JSONValue)] {
+        (try? JSONDecoder().decode(JSONValue.self, from: Data(terms.utf8))).map { description(of: $0.withoutSecrets) }
+            ?? []
+    }
+
     func canvas(of source: SourceReference) -> Canvas? {
         canvases[source.text] ?? Self.serviceID(ofImage: source.text).flatMap { canvases[$0] }
     }
@@ -121,11 +127,6 @@ package struct IIIFOrigin: Sendable {
 
 extension JSONValue {
     fileprivate var id: String? { (self["id"] ?? self["@id"])?.plainText }
-
-    /// JSON-LD writes a list of one value with or without brackets.
-    fileprivate var elements: [JSONValue] { if case .array(let items) = self { items } else { [self] } }
-
-    fileprivate func all(_ name: String) -> [JSONValue] { self[name]?.elements ?? [] }
 
     /// What lies on a canvas, down to its images.
     fileprivate var descendants: [JSONValue] {

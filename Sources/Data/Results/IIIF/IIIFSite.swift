@@ -33,12 +33,9 @@ package final class IIIFSite: Hashable, Sendable {
         if ImageFormat.hasExtension(source.bytes), !Self.browserExtensions.contains(ending) {
             return "viewers cannot show .\(ending) files; name their images or an image server with --image-url"
         }
-        guard source.isOnWeb else {
-            return
-                "the manifests expect the scans in the same folders at \(baseURL); --image-url names another location"
-        }
-        return origin == nil && IIIFOrigin.service(ofImage: source.text) != nil
-            ? "the rights of a source manifest are kept only with --join MANIFEST" : nil
+        return source.isOnWeb
+            ? nil
+            : "the manifests expect the scans in the same folders at \(baseURL); --image-url names another location"
     }
 
     /// The files of one page, and its canvas.

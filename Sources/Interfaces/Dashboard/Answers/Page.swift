@@ -1,6 +1,6 @@
 // A page and its text.
 
-import Results
+import ClusterModel
 
 package struct PageAnswer: Encodable, Sendable {
     package var job: JSONValue

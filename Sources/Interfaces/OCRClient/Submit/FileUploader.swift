@@ -51,7 +51,7 @@ package struct FileUploader: SubmissionFilter {
             var sent = SourceEntry(
                 source: source, language: found.language, priority: found.priority, fingerprint: fingerprint)
             var files: [(file: OpenFile, fingerprint: SourceFingerprint)] = [(file, fingerprint)]
-            sent.companion = found.companion
+            (sent.companion, sent.terms) = (found.companion, found.terms)
             if let path = found.companion?.source, path.isPath {
                 // The job says that it lacks a file which could not be sent.
                 let read = try? await disk.run {

@@ -424,7 +424,9 @@ private final class ChunkBuffer: Sendable {
         let isFull = state.withLock { state in
             state.chunk.append(entry)
             state.byteCount += entry.source.bytes.count + (entry.failure?.detail.utf8.count ?? 0) + weight
-            if case .input(let input) = entry { state.byteCount += input.companion?.source.bytes.count ?? 0 }
+            if case .input(let own) = entry {
+                state.byteCount += Companion.stored(own.companion, terms: own.terms).count
+            }
             return state.chunk.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
         }
         if isFull { send() }

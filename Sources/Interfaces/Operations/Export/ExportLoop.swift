@@ -16,9 +16,7 @@ protocol RecordConsumer: NodeRecordConsumer {
 
 extension OperationContext {
     /// Passes every job of a batch to `consumer`, through a `StalePageFilter`. Returns only if the stream was whole.
-    func readRecords(_ request: RecordQuery, from admin: AdminClient, into consumer: some RecordConsumer)
-        async throws
-    {
+    func readRecords(_ request: RecordQuery, from admin: AdminClient, into consumer: some RecordConsumer) async throws {
         guard let sinkHeader = try await admin.readRecords(request, into: consumer), let sink = sinkHeader.sink else {
             return
         }

@@ -1,5 +1,6 @@
 // What `node plan` says.
 
+import ClusterModel
 import Results
 
 package struct PlanReport: Sendable {

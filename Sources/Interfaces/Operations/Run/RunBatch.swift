@@ -167,9 +167,7 @@ struct RunBatch: Sendable {
     // MARK: Calls
 
     /// The batches in which a fallback engine reads this one's low-confidence pages.
-    private func readerPasses(_ admin: AdminClient) async throws
-        -> [BatchDetail]
-    {
+    private func readerPasses(_ admin: AdminClient) async throws -> [BatchDetail] {
         let all: [BatchDetail] = try await admin.batches().batches
         guard let reader = all.first(where: { $0.counts.name == name })?.profile.reader else { return [] }
         return all.filter { $0.improves == name && $0.profile.reader == reader }

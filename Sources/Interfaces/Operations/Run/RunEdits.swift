@@ -24,9 +24,7 @@ struct RunEdits: Sendable {
     /// - Parameters:
     ///   - isOnlyCopy: see `EditedDocument.isOnlyCopy`.
     ///   - admin: has the batch.
-    func save(isOnlyCopy: Bool, _ admin: AdminClient) async throws
-        -> CorrectionReport
-    {
+    func save(isOnlyCopy: Bool, _ admin: AdminClient) async throws -> CorrectionReport {
         var report = CorrectionReport()
         for (source, path) in paths.sorted(by: { $0.key < $1.key }) {
             guard let rows = rows[source] else { continue }

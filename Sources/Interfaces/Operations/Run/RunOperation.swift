@@ -358,9 +358,7 @@ private final class RunOperation: Sendable {
         }
     }
 
-    private func header(_ input: RunInput, _ batch: String?, outputs kinds: [Profile.Output]) throws
-        -> SubmitHeader
-    {
+    private func header(_ input: RunInput, _ batch: String?, outputs kinds: [Profile.Output]) throws -> SubmitHeader {
         var recognition: RecognitionRequest = request.recognition
         // Tables are made of the text.
         let outputs: [String] = kinds.enumerated().filter { kinds.firstIndex(of: $1) == $0 }.map(\.element.rawValue)

@@ -93,9 +93,7 @@ package enum StoreAccess {
     }
 
     /// Throws `OperationError` for an endpoint of the environment that is none.
-    static func addressing(
-        _ configuration: NodeConfiguration, _ context: CredentialContext
-    ) throws -> S3Addressing {
+    static func addressing(_ configuration: NodeConfiguration, _ context: CredentialContext) throws -> S3Addressing {
         let variables = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].map { (context.environment[$0] ?? "", $0) }
         let endpoints: [(text: String, location: String)] = [(configuration.s3.endpoint, "[s3] endpoint")] + variables
         var addressing = S3Addressing()
@@ -157,9 +155,7 @@ struct ConfiguredListing: RemoteListing {
         }
     }
 
-    func list(
-        _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
-    ) throws(SubmissionError) {
+    func list(_ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool) throws(SubmissionError) {
         try listing().list(prefixes, body)
     }
 

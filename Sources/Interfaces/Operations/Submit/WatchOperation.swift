@@ -56,9 +56,7 @@ extension OperationContext {
     }
 
     /// Returns the watches once each has finished its first scan or failed, or after `firstScanTimeout`.
-    private static func firstScan(
-        of started: [WatchDetail], _ admin: AdminClient
-    ) async throws -> [WatchDetail] {
+    private static func firstScan(of started: [WatchDetail], _ admin: AdminClient) async throws -> [WatchDetail] {
         guard let batch = started.first?.batch else { return started }
         let ids = started.map(\.id)
         var latest = started

@@ -1,6 +1,7 @@
 // The result of `node adapt` as text and as JSON.
 
 import Adaptation
+import ClusterModel
 import Operations
 import Results
 import Terminal

@@ -4,7 +4,6 @@ import ArgumentParser
 import ClusterModel
 import Glibc
 import OCRClient
-import Results
 import Synchronization
 import SystemPackage
 import SystemSupport

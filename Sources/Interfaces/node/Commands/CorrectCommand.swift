@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterModel
 import OCRClient
 import Operations
 import Results

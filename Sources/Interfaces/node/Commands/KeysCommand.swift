@@ -1,6 +1,7 @@
 // `node keys`: exchanges the key of a running cluster without an interruption (add everywhere, use, remove).
 
 import ArgumentParser
+import ClusterModel
 import OCRClient
 import Operations
 import Results

@@ -1,5 +1,6 @@
 // The closing summary of `node run`.
 
+import ClusterModel
 import OCRClient
 import Operations
 import Reports

@@ -100,7 +100,7 @@ package final class Deduplicator: @unchecked Sendable {
 
     /// An assignment will run here and be answered by `ended`. Told again when a slot gets it.
     package func expect(_ assignment: Assignment) {
-        guard assignment.epoch == 0, !assignment.hasExistingOCR else { return }
+        guard assignment.epoch == 0, !assignment.usesCompanion else { return }
         condition.withLock { if entries[JobEpoch(assignment)] == nil { entries[JobEpoch(assignment)] = Entry() } }
     }
 
@@ -167,7 +167,7 @@ package final class Deduplicator: @unchecked Sendable {
     /// An assignment has ended, however. Its result, where it has one, is what the next job with the same image gets.
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
         var learned: (content: ContentKey, result: KnownResult, isOwn: Bool)?
-        if case .recognised(let stored) = outcome, !assignment.hasExistingOCR,
+        if case .recognised(let stored) = outcome, !assignment.usesCompanion,
             let result = try? ResultCodec.decode(stored.body),
             // What could not be read once may be read another time.
             result.unreadPageCount == 0
@@ -235,9 +235,7 @@ package final class Deduplicator: @unchecked Sendable {
         return result(of: job, content, cancellation)
     }
 
-    private func result(
-        of job: JobKey, _ content: ContentKey, _ cancellation: SourceCancellation
-    ) -> StoredResult? {
+    private func result(of job: JobKey, _ content: ContentKey, _ cancellation: SourceCancellation) -> StoredResult? {
         guard let known = dependencies.own(job) ?? dependencies.others(job, cancellation), known.isWhole else {
             return nil
         }
@@ -249,5 +247,9 @@ package final class Deduplicator: @unchecked Sendable {
 }
 
 extension Assignment {
-    fileprivate var hasExistingOCR: Bool { profile.readsExistingOCR && !specification.companion.isEmpty }
+    /// Whether its result depends on more than its image.
+    fileprivate var usesCompanion: Bool {
+        profile.readsExistingOCR
+            ? !specification.companion.isEmpty : !Companion.terms(in: specification.companion).isEmpty
+    }
 }

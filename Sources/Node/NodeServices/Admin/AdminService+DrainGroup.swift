@@ -213,9 +213,7 @@ extension AdminService {
 
     // MARK: Messages
 
-    static func announcement(_ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets)
-        -> Ocr_V1_DrainProgress
-    {
+    static func announcement(_ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets) -> Ocr_V1_DrainProgress {
         var progress = Ocr_V1_DrainProgress()
         progress.phase = "announcing"
         progress.message = "\(drainRequest.restart ? "stopping" : "draining") \(HumanText.count(targets.count, "node"))"

@@ -9,9 +9,7 @@ import Wire
 
 extension ClusterQuestions {
     /// Ends early when its task is cancelled.
-    func verify(
-        _ request: Ocr_V1_VerifyRequest, _ write: (Ocr_V1_VerifyMessage) async throws -> Void
-    ) async throws {
+    func verify(_ request: Ocr_V1_VerifyRequest, _ write: (Ocr_V1_VerifyMessage) async throws -> Void) async throws {
         let batches = try await own.batches(named: request.hasBatch ? request.batch : nil)
         let survey = try await survey()
         let done = batches.reduce(0) { $0 + (survey.counts[$1.id]?.done ?? 0) }

@@ -126,11 +126,13 @@ package struct Admissions: ClusterUser {
                 batch: batch.id, source: source, language: language, priority: priority, fingerprint: entry.fingerprint,
                 origin: origin, signedURL: source == given ? nil : SignedURL(given))
             if source.isPath { job.sender = sender }
-            if takesCompanions, let companion = Companion(stored: Array(entry.companion)),
-                companion.source == companion.source.withoutSecrets, entry.companion.count <= Limits.companionByteCount,
-                !header.isFromRemoteCaller || !companion.source.isPath || companion.fingerprint?.isUpload == true
-            {
-                job.companion = companion.stored
+            if takesCompanions, case let sent = Array(entry.companion), sent.count <= Limits.companionByteCount {
+                let companion: Companion? = Companion(stored: sent).flatMap {
+                    let isAllowed: Bool =
+                        !header.isFromRemoteCaller || !$0.source.isPath || $0.fingerprint?.isUpload == true
+                    return isAllowed && $0.source == $0.source.withoutSecrets ? $0 : nil
+                }
+                job.companion = Array(Companion.stored(companion, terms: Companion.terms(in: sent)).prefix(sent.count))
             }
             submissions.append(Submission(job))
         }
@@ -180,9 +182,7 @@ package struct Admissions: ClusterUser {
     /// Whether the jobs of a chunk get the existing OCR that its entries name.
     ///
     /// - Parameter note: is told why not.
-    private func takesCompanions(
-        of entries: [Ocr_V1_SubmitEntry], in batch: Batch, note: inout String
-    ) async -> Bool {
+    private func takesCompanions(of entries: [Ocr_V1_SubmitEntry], in batch: Batch, note: inout String) async -> Bool {
         guard entries.contains(where: { !$0.companion.isEmpty }) else { return false }
         var (reason, isTaken): (String?, Bool) = (nil, false)
         if let other = await questions.otherNodes().first(where: { $0.member.facts.version != NodeFacts.version }) {
@@ -192,7 +192,8 @@ package struct Admissions: ClusterUser {
         } else {
             // A second pass may read it.
             isTaken = true
-            if !batch.profile.readsExistingOCR { reason = "at --quality plain, unless --existing-text is keep" }
+            let hasOCR: Bool = entries.contains { Companion(stored: Array($0.companion)) != nil }
+            if hasOCR, !batch.profile.readsExistingOCR { reason = "at --quality plain, unless --existing-text is keep" }
         }
         if let reason, batch.profile.existingText != .ignore {
             note = "the existing OCR of these images is not read \(reason)"

@@ -64,9 +64,7 @@ struct RepairStatus: Sendable {
 extension ClusterQuestions {
     /// The status of the repair of a batch that has lost jobs.
     /// - Parameter isOpen: the survey has seen the repair running. If it has ended since, `waivers` is out of date.
-    func repairStatus(
-        of batch: BatchID, waivers: ClusterModel.Inventory, isOpen: Bool
-    ) async throws -> RepairStatus {
+    func repairStatus(of batch: BatchID, waivers: ClusterModel.Inventory, isOpen: Bool) async throws -> RepairStatus {
         let inventory = try await own.read { try $0.inventory(of: batch) }
         let record = inventory.submissions[BatchRepair.id]
         var status = RepairStatus(stage: isOpen ? .running : BatchRepair(record: record, waivers: waivers))

@@ -16,9 +16,7 @@ package struct StoreListing: RemoteListing {
 
     package init(stores: RemoteStores) { self.stores = stores }
 
-    package func list(
-        _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
-    ) throws(SubmissionError) {
+    package func list(_ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool) throws(SubmissionError) {
         var locations: [S3Location] = []
         for prefix in prefixes {
             guard let location = S3Location(prefix) else {

@@ -58,9 +58,7 @@ final class VerifierPermits: Sendable {
     /// Runs `body` with the node that has most room, of equals the first.
     ///
     /// Throws `CancellationError`, and what `body` throws.
-    func withOne<Value>(
-        of candidates: [Verifier], _ body: (Verifier) async throws -> Value
-    ) async throws -> Value {
+    func withOne<Value>(of candidates: [Verifier], _ body: (Verifier) async throws -> Value) async throws -> Value {
         let verifier = try await take(candidates)
         defer { give(verifier) }
         return try await body(verifier)

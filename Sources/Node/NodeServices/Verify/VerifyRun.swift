@@ -66,9 +66,7 @@ struct VerifyRun: Sendable {
     // MARK: The sample
 
     /// Verifies the requested number of jobs, or all if there are fewer, and reports each as soon as it has ended.
-    func run(
-        _ wanted: Int, _ write: (Ocr_V1_VerifiedJob) async throws -> Void
-    ) async throws -> Ocr_V1_VerifySummary {
+    func run(_ wanted: Int, _ write: (Ocr_V1_VerifiedJob) async throws -> Void) async throws -> Ocr_V1_VerifySummary {
         var feed = SampleFeed(fetches(survey))
         var unknown = survey.choice.unknown.count
         var attempts = Self.feedAttemptCount

@@ -130,6 +130,12 @@ extension JSONValue: Decodable {
         return members.first { $0.0 == name }?.1
     }
 
+    /// The values of a member in JSON-LD, which may begin its name with "@", and write one value without brackets.
+    package func all(_ name: String) -> [JSONValue] { (self[name] ?? self["@" + name])?.elements ?? [] }
+
+    /// Those of a list, or else itself.
+    package var elements: [JSONValue] { if case .array(let items) = self { items } else { [self] } }
+
     /// The document as a file, which ends in a line feed.
     package var bytes: [UInt8] {
         var output: [UInt8] = []
