@@ -9,7 +9,18 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness import Failed, Ran, Report, Row, Scratch, Settings, Unavailable, product_binary, recogniser_environment, run
+from harness import (
+    Failed,
+    Ran,
+    Report,
+    Row,
+    Scratch,
+    Settings,
+    Unavailable,
+    product_binary,
+    recogniser_environment,
+    run,
+)
 from images import FETCHED, Image, copies, installed_languages, load_images, tessdata_folder, within_budget
 from score.words import words
 
