@@ -422,7 +422,8 @@ let package = Package(
         library("Tests/Support/LedgerWorkload", uses: "ClusterModel"),
         library("Tests/Support/MetadataFixture", uses: "NIOCore NIOHTTP1 NIOPosix"),
         library(
-            "Tests/Support/NodeObservation", uses: "AdminCodec GRPCCore GRPCNIOTransportHTTP2 Reports Results Wire"),
+            "Tests/Support/NodeObservation",
+            uses: "AdminCodec ClusterModel GRPCCore GRPCNIOTransportHTTP2 Reports Results Wire"),
         library("Tests/Support/PageFiles"),
         .target(
             name: "WireDecoders", dependencies: dependencies("ClusterModel SwiftProtobuf Wire"), path: "Fuzz/Decoders",

@@ -1,4 +1,5 @@
 import AdminCodec
+import ClusterModel
 import FoundationEssentials
 @testable import Reports
 import Results

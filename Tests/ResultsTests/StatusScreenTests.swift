@@ -4,6 +4,7 @@
 @testable import Results
 @testable import Terminal
 import AdminCodec
+import ClusterModel
 import TestHarness
 import Testing
 import Wire

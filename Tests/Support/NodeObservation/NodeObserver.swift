@@ -2,6 +2,7 @@
 // has come: to start the command each time would take more of the machine than what they wait for.
 
 import AdminCodec
+import ClusterModel
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Glibc
