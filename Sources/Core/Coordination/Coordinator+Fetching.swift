@@ -267,7 +267,7 @@ extension Coordinator {
                 reader: job.profile.reader)
             return Fetches.Fetch(
                 assignment: Assignment(
-                    key: record.key, epoch: record.epoch, attempt: record.attempts,
+                    key: record.key, epoch: record.epoch, attempt: record.attempts, failures: record.failures,
                     specification: record.specification, profile: job.profile),
                 entry: entry, origin: origin, since: step.now, isSuspect: wasSuspect(record))
         }
@@ -288,7 +288,8 @@ extension Coordinator {
         return Fetches.Fetch(
             assignment: Assignment(
                 key: next.record.key, epoch: next.record.epoch, attempt: nextAttempt(of: next.record),
-                specification: next.record.specification, profile: next.batch.jobProfile),
+                failures: next.record.failures, specification: next.record.specification, profile: next.batch.jobProfile
+            ),
             entry: next.entry, origin: origin, since: step.now, isSuspect: next.isSuspect)
     }
 

@@ -21,7 +21,12 @@ extension SourceResolver {
         guard assignment.profile.readsExistingOCR, let companion = Companion(stored: job.companion) else {
             return .success(image)
         }
-        let read: Result<[UInt8], Failure> = open(companion, of: assignment, cancellation).flatMap { source in
+        let read: Result<[UInt8], Failure> = open(companion, of: assignment, cancellation).flatMapError { failure in
+            // The folder is shared, so this is the file as it was saved after its origin had gone.
+            guard image.way == .shared, failure.code == .sourceUnreachable else { return .failure(failure) }
+            return FileSource.openFile(companion.source, maximumBytes: Companion.fileByteLimit)
+                .map { ResolvedSource($0, way: .shared) }
+        }.flatMap { source in
             ServedSource(source.file, of: companion.source).next(limit: Companion.fileByteLimit).map { $0 ?? [] }
         }
         if case .failure(let failure) = read {
