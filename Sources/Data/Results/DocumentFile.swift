@@ -133,7 +133,7 @@ final class DocumentFile {
         let isAlone: Bool = record.joined == nil && result.filePageCount ?? result.pages.count == 1
         for number in IIIFCanvas.pages(of: record) {
             guard let page = record.storedPage(number) else { continue }
-            try add(kind.file(of: page, in: record)) {
+            try add(kind.file(of: page, number: number, in: record)) {
                 $0.position = (record.job, number)
                 $0.nameMark = isAlone ? "" : TreeName.mark(ofPage: (record.joined?.offset ?? 0) + number)
             }

@@ -86,10 +86,11 @@ package enum TreeKind: String, CaseIterable, Sendable {
         return self == .hocr ? Self.naming(image, in: bytes) : bytes
     }
 
-    /// A whole file of ALTO or PAGE for one page of a job.
-    func file(of page: StoredPage, in given: ExportRecord) -> [UInt8] {
+    /// A whole file of ALTO or PAGE for one page of a job. The image of a page in an archive is its member.
+    func file(of page: StoredPage, number: Int, in given: ExportRecord) -> [UInt8] {
         var record: ExportRecord = given
-        record.joined = nil
+        let member: String? = given.result?.pages.dropFirst(number - (given.page ?? 1)).first?.notes.member
+        (record.joined, record.source) = (nil, member.map { SourceReference(path: "/" + $0) } ?? given.source)
         guard let result = record.result, let format = PageFormat(rawValue: rawValue) else { return [] }
         return head(record, result) + format.written(page, image: XMLText.escape(record.source.fileName)) + foot
     }

@@ -57,7 +57,7 @@ package struct IIIFCanvas {
             more.contains { $0.0 == "label" } ? [] : [("label", .label(document.lastName))]
         // Viewers show the terms of the manifest. A page that was not read has none.
         let read: [JSONValue] = canvases.filter { $0["annotations"] != nil }
-        let terms: [(String, JSONValue)] = ["rights", "requiredStatement"].compactMap { name in
+        let terms: [(String, JSONValue)] = ["rights", "requiredStatement", "metadata"].compactMap { name in
             guard !more.contains(where: { $0.0 == name }), let first = read.first?[name] else { return nil }
             return read.allSatisfy { $0[name]?.line == first.line } ? (name, first) : nil
         }
@@ -114,7 +114,7 @@ package struct IIIFCanvas {
     }
 
     /// An ALTO file of this page alone.
-    package var alto: [UInt8] { stored.map { TreeKind.alto.file(of: $0, in: record) } ?? [] }
+    package var alto: [UInt8] { stored.map { TreeKind.alto.file(of: $0, number: page, in: record) } ?? [] }
 
     /// "#xywh=…" for a box of the page as it was read.
     package func fragment(_ box: PageBox) -> String {
