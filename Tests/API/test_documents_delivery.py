@@ -219,6 +219,11 @@ class Files(DocumentTest):
             for resource in (*manifests, checked(served), *served["items"]):
                 self.assertEqual(resource[name], manifest[name])
 
+        source["license"] = "https://example.org/terms"
+        self.rows(self.write("book.json", json.dumps(source).encode()))
+        served = self.node.json("GET", f"/v1/iiif/batch/{self.batch[1]}/manifest")
+        self.assertEqual((served.get("rights"), served["metadata"][0]["value"]), (None, {"none": [source["license"]]}))
+
         # Our own manifest is one of version 3.
         self.ocr("run", path, "--to", "again", "--format", "iiif,text", "--join", path)
         [again] = (json.loads(path.read_text()) for path in (self.folder / "again").rglob("*.iiif.json.iiif.json"))

@@ -78,9 +78,7 @@ struct HandOver: Sendable {
     }
 
     /// A replica's answer to a list of keys: it holds all but the wanted ones, which are sent to it.
-    mutating func note(
-        _ shard: ShardIndex, _ bucket: Int, _ stamps: [RecordStamp], wanted: [JobKey], by peer: NodeID
-    ) {
+    mutating func note(_ shard: ShardIndex, _ bucket: Int, _ stamps: [RecordStamp], wanted: [JobKey], by peer: NodeID) {
         var digest = RecordDigest()
         for stamp in stamps { digest.add(stamp) }
         let wanted = Set(wanted)

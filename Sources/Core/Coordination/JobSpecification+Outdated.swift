@@ -37,12 +37,14 @@ extension JobSpecification {
 }
 
 extension Record {
-    /// Whether a file's first job reruns for the existing OCR that a submission has found.
+    /// Whether a file's first job reruns for the existing OCR, or for other terms of use, that a submission has found.
     ///
     /// A file that has only appeared beside a recognised image may be an export of that very result.
     func hasOutdatedCompanion(beside submitted: JobSpecification, _ profile: Profile) -> Bool {
-        guard specification.pages == .all, outcome != .cancelled, profile.readsExistingOCR,
-            specification.origin == submitted.origin || !specification.source.isPath,
+        guard specification.pages == .all, outcome != .cancelled else { return false }
+        let terms: [String] = [specification, submitted].map { Companion.terms(in: $0.companion) }
+        if !terms.contains(""), terms[0] != terms[1] { return true }
+        guard profile.readsExistingOCR, specification.origin == submitted.origin || !specification.source.isPath,
             let found = Companion(stored: submitted.companion)
         else { return false }
         guard let known = Companion(stored: specification.companion) else {

@@ -192,10 +192,10 @@ package struct Admissions: ClusterUser {
         } else {
             // A second pass may read it.
             isTaken = true
-            let hasOCR: Bool = entries.contains { Companion(stored: Array($0.companion)) != nil }
-            if hasOCR, !batch.profile.readsExistingOCR { reason = "at --quality plain, unless --existing-text is keep" }
+            if !batch.profile.readsExistingOCR { reason = "at --quality plain, unless --existing-text is keep" }
         }
-        if let reason, batch.profile.existingText != .ignore {
+        let hasOCR: Bool = entries.contains { Companion(stored: Array($0.companion)) != nil }
+        if let reason, hasOCR, batch.profile.existingText != .ignore {
             note = "the existing OCR of these images is not read \(reason)"
         }
         return isTaken
