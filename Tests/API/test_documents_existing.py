@@ -109,7 +109,7 @@ def serve(add_cleanup: Any, files: dict[str, bytes]) -> int:
                 )
                 truncated = f"<IsTruncated>{str(bool(more)).lower()}</IsTruncated>"
                 body = f"<ListBucketResult>{truncated}{more}{contents}</ListBucketResult>".encode()
-            self.send_response(404 if body is None else 200)
+            self.send_response(500 if "broken" in url.path else 404 if body is None else 200)
             self.send_header("Content-Length", str(len(body or b"")))
             self.send_header("ETag", '"1"')
             self.end_headers()
@@ -181,6 +181,8 @@ class ExistingOCRTests(DocumentTest):
             self.write(f"in/{sidecar}", alto(words()))
         self.write("in/a/1.xml", b"<mods/>")
         self.assertEqual(origins(self.rows("in", "--existing-text", "keep")), [KEPT] * 4 + [NEW] * 2)
+        self.write("in/a/page/1.xml", b"<!--" + b" " * 2000 + b"-->" + alto(words()))
+        self.assertIn("the OCR of an image", self.ocr("submit", "in/a/page", "in/b/images", "--dry-run").stderr)
 
     def test_an_export_is_read_from_its_archive(self) -> None:
         latin2 = '<?xml version="1.0" encoding="ISO-8859-2"?>' + alto(words()).decode().replace(MARK, "r\u0119gister")
@@ -211,6 +213,9 @@ class ExistingOCRTests(DocumentTest):
             self.assertRegex(file["remark"], r"not images \(2\)")
             self.assertRegex(file["remark"], "b/1.xml was not used: it is not valid ALTO")
             self.assertRegex(file["remark"], "alto/1.xml was not used: its encoding")
+        self.ocr("export", *self.batch, "--format", "page", "-o", "delivered")
+        names = [re.findall(r'imageFilename="(.*?)"', file.read_text()) for file in self.folder.glob("delivered/*.xml")]
+        self.assertEqual(sorted(names), [["1.png"]] * 4 + [["2.png"]])
         self.assertNotIn(MARK, self.ocr("run", made, "--quality", "plain").stdout)
 
     def test_a_file_that_does_not_fit_costs_no_page_and_is_named(self) -> None:
@@ -307,7 +312,7 @@ class ExistingOCRTests(DocumentTest):
             self.assertIn(MARK, self.ocr("run", source, "--existing-text", "keep").stdout)
 
         links = [("seeAlso", "x/o.xml"), ("rendering", "x/o.xml"), ("seeAlso", "gone.xml")]
-        links.append(("seeAlso", "x/o.xml?X-Amz-Signature=secret"))
+        links += [("seeAlso", "x/o.xml?X-Amz-Signature=secret"), ("seeAlso", "broken.xml")]
         canvases = [
             {
                 "type": "Canvas",
@@ -320,8 +325,9 @@ class ExistingOCRTests(DocumentTest):
         ]
         manifest = {"@context": "http://iiif.io/api/presentation/3/context.json", "items": canvases}
         rows = self.rows(self.write("manifest.json", json.dumps(manifest).encode()))
-        self.assertEqual(origins(rows), [KEPT, KEPT, NEW, NEW])
+        self.assertEqual(origins(rows), [KEPT, KEPT, NEW, NEW, NEW])
         self.assertIn("gone.xml was not used", rows[2]["remark"])
+        self.assertIn("broken.xml was not used", rows[4]["remark"])
 
     def test_a_listing_pairs_objects_across_its_pages(self) -> None:
         files = {f"books/a/images/{number}.png": scan() for number in range(5)}
@@ -368,7 +374,7 @@ class ExistingOCRTests(DocumentTest):
         self.node = origin = Node(folder / "origin", self.addCleanup)  # type: ignore[misc]
         other = Node(folder / "other", self.addCleanup, seed=origin)
         until("the cluster has formed", lambda: origin.is_settled(2))
-        self.pairs(alto(words()), alto(words()))
+        self.pairs(alto(words()), alto(words()), alto(words()), b"")
         self.ocr("pause", "origin")
         self.ocr("pause", "other")
         self.ocr("submit", "in", "--existing-text", "keep", *self.batch)
@@ -376,8 +382,9 @@ class ExistingOCRTests(DocumentTest):
         os.utime(self.folder / "in/0.xml", (1, 1))
         self.ocr("drain", "--allow-fewer-replicas")
         (self.folder / "in/0.xml").unlink()
+        os.utime(self.folder / "in/2.xml", (1, 1))
         self.node = other  # type: ignore[misc]
         self.ocr("resume", "other")
         self.ocr("wait", *self.batch)
         rows = [json.loads(line) for line in self.ocr("export", *self.batch).stdout.splitlines()]
-        self.assertEqual(origins(rows), [KEPT, KEPT])
+        self.assertEqual(origins(rows), [KEPT, KEPT, KEPT, NEW])

@@ -11,9 +11,7 @@ extension LoadMetrics {
     ///   - busy: slots that work.
     ///   - isDraining: whether the node is on its way out. One that stops is in any case.
     ///   - deadlineSeconds: left to the drain's deadline; nil without one.
-    package init(
-        of snapshot: CoordinatorSnapshot, busy: Int, isDraining: Bool, deadlineSeconds: Double? = nil
-    ) {
+    package init(of snapshot: CoordinatorSnapshot, busy: Int, isDraining: Bool, deadlineSeconds: Double? = nil) {
         let isLeaving = snapshot.isStopping || isDraining
         self.init(
             workers: UInt32(clamping: snapshot.slotCount), busy: UInt32(clamping: busy),

@@ -9,6 +9,7 @@
 
 package import ClusterModel
 internal import Glibc
+internal import PageFormats
 
 /// What a walk or a list finds.
 package enum FoundSource: Hashable, Sendable {
@@ -91,7 +92,7 @@ package enum DirectoryWalk {
         }
         guard facts.kind == .regular else { return skip("not a regular file") }
         if !ImageFormat.hasExtension(name) {
-            guard let start = FileSystem.firstBytes(of: name, in: directory, count: ImageFormat.sniffByteCount) else {
+            guard let start = FileSystem.firstBytes(of: name, in: directory, count: PageMarkup.headByteCount) else {
                 let code = errno
                 let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
                 return hasOtherExtension ? skip(FileSystem.reason(code)) : .failed(full, code)

@@ -22,7 +22,7 @@ package enum SkipReason {
 
     /// Why a file that is not named like an image is skipped, given its first bytes; nil if it is an image all the same.
     package static func of(_ path: [UInt8], start: [UInt8]) -> String? {
-        guard let format = start.withUnsafeBytes(ImageFormat.sniff) else {
+        guard let format = start.prefix(ImageFormat.sniffByteCount).withUnsafeBytes(ImageFormat.sniff) else {
             return PageMarkup(of: start) == nil || PageMarkup.isUnrelated(start) ? noImage : existingOCR
         }
         // Office documents and much else are ZIP files inside, but have an extension. A number is none.

@@ -40,9 +40,7 @@ package final class AddressWatch: Sendable {
     /// - Parameters:
     ///   - configured: `--advertise`.
     ///   - seeds: where the cluster is expected, most promising first.
-    init(
-        listen: Endpoint, configured: String?, seeds: [Endpoint], node: NodeID, _ logger: Logger
-    ) async throws {
+    init(listen: Endpoint, configured: String?, seeds: [Endpoint], node: NodeID, _ logger: Logger) async throws {
         let first: Endpoint
         if let configured {
             do throws(TransportFailure) {

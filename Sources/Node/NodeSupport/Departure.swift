@@ -407,9 +407,7 @@ package final class Departure: Sendable {
     }
 
     /// - Parameter timeout: nil: for as long as it takes.
-    private func wait(
-        within timeout: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool
-    ) async {
+    private func wait(within timeout: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool) async {
         let expiry = Latch<Void>()
         if let timeout {
             DispatchQueue.global().asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in

@@ -58,7 +58,7 @@ extension ExistingOCR {
         switch read {
         case .success(let saved):
             bytes = Array(LegacyText.xml(saved)?.prefix(Companion.fileByteLimit) ?? [])
-            if bytes.isEmpty { problem = "its encoding cannot be read here; save it as UTF-8" }
+            if bytes.isEmpty { problem = saved.isEmpty ? "it is empty" : "its encoding is unknown; save it as UTF-8" }
         case .failure(let failure):
             let limit: String = "it is larger than \(Companion.fileByteLimit >> 20) MiB"
             problem = failure.code == .tooManyBytes ? limit : failure.detail
