@@ -80,4 +80,14 @@ import Testing
             #expect(StoredPage(decoding: stored, text: page.page.text) == page)
         }
     }
+
+    @Test func `version 3 decodes the terms of use`() throws {
+        let file = URL(filePath: #filePath).appending(path: "../../Fixtures/releases/page-model-3.bin").standardized
+        var page = SamplePages.random(seed: 3)
+        page.terms = #"{"attribution":"Hafenbücherei"}"#
+        let bytes = try #require(page.encode(text: page.page.text) as [UInt8]?)
+        for stored in [bytes, Array(try Data(contentsOf: file))] {
+            #expect(StoredPage(decoding: stored, text: page.page.text) == page)
+        }
+    }
 }
