@@ -202,6 +202,8 @@ class Trial:
         self.fleet.destroy(list(self.fleet.processes))
         self.fault.stage = "second"
         self.fleet = self.world.fleet = self.world.empty_fleet()
+        # A fleet owes nothing before it has the batch. From then on, it owes the corrected word too.
+        self.owed = {}
         self.start()
         self.submit("a/", "--outputs", "pdf-layer")
         self.wait()
